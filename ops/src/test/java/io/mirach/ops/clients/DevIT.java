@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
@@ -103,24 +104,21 @@ class DevIT {
                 .toArray(String[]::new);
     }
 
-    /** docs/metrics.md names each of Mirach's own metrics that a node serves, and no other. */
+    /** docs/metrics.md names each of Mirach's own metrics that nodes serve, and no other. */
     private static void everyMetricIsDocumented(DevCluster cluster) throws Exception {
         String endpoint = Files.readString(cluster.dir().resolve("endpoint")).strip();
-        HttpResponse<Stream<String>> metrics =
-                HttpClient.newHttpClient()
-                        .send(
-                                HttpRequest.newBuilder(
-                                                URI.create(
-                                                        "http://"
-                                                                + endpoint.split(",")[0]
-                                                                + "/metrics"))
-                                        .build(),
-                                HttpResponse.BodyHandlers.ofLines());
-        Set<String> served =
-                metrics.body()
-                        .filter(line -> line.startsWith("# TYPE mirach_"))
-                        .map(line -> line.split(" ")[2])
-                        .collect(Collectors.toSet());
+        Set<String> served = new HashSet<>();
+        // Only a node that has served a volume has its metrics, and not every node leads a group.
+        for (String node : endpoint.split(",", -1)) {
+            HttpRequest request =
+                    HttpRequest.newBuilder(URI.create("http://" + node + "/metrics")).build();
+            HttpClient.newHttpClient()
+                    .send(request, HttpResponse.BodyHandlers.ofLines())
+                    .body()
+                    .filter(line -> line.startsWith("# TYPE mirach_"))
+                    .map(line -> line.split(" ")[2])
+                    .forEach(served::add);
+        }
         Set<String> documented =
                 Files.readAllLines(DevCluster.projectDir().resolve("docs/metrics.md")).stream()
                         .filter(line -> line.startsWith("| `mirach_"))
