@@ -165,25 +165,10 @@ class ScrubIT {
         spoil(change);
         await().atMost(SOON)
                 .ignoreExceptions()
-                .until(
-                        () -> {
-                            startIfEnded();
-                            return now().state() == PgView.Condition.HEALTHY && isVoter();
-                        });
+                .until(() -> now().state() == PgView.Condition.HEALTHY && isVoter());
         orderScrub();
         awaitScrubbed(before);
         requireContents();
-    }
-
-    /**
-     * A compaction may meet the damage first: that ends the node, and a service starts it again.
-     */
-    private void startIfEnded() throws IOException {
-        if (!cluster.failures.isEmpty()) {
-            cluster.stop(BAD);
-            cluster.failures.clear();
-            cluster.start(BAD);
-        }
     }
 
     /**

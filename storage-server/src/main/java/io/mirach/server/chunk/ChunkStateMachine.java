@@ -71,13 +71,18 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
         this.stores = stores;
         this.damageListener = damageListener;
         this.digestListener = digestListener;
-        use(stores.chunkStore(groupId));
+        ChunkStore opened = stores.chunkStore(groupId);
+        try {
+            use(opened);
+        } catch (RuntimeException e) {
+            // What is open cannot be dropped, and the replica not be rebuilt.
+            opened.close();
+            throw e;
+        }
     }
 
     private void use(ChunkStore current) {
-        if (current.isUnreadable()) {
-            damageListener.recordsDamaged(groupId, "a compaction found that");
-        }
+        current.whenUnreadable(() -> damageListener.recordsDamaged(groupId, "a compaction failed"));
         store = current;
         tables = GroupTables.of(current.tables());
         windows = new WindowCache(current, WINDOWS_KEPT);

@@ -18,6 +18,7 @@ import io.mirach.server.maintenance.Digests;
 import io.mirach.server.maintenance.Repairs;
 import io.mirach.server.metadata.MetadataStateMachine;
 import io.mirach.server.store.ChunkStores;
+import io.mirach.server.store.MetaStore;
 import io.mirach.server.store.StoreMemory;
 import io.mirach.server.store.copy.StateExport;
 import io.mirach.server.store.copy.StateImport;
@@ -159,23 +160,32 @@ final class HostedDir implements Backfills.Target, AutoCloseable {
     }
 
     private synchronized ReplicatedStateMachine<?> open(UUID groupId) {
-        ReplicatedStateMachine<?> machine =
-                groupId.equals(metaGroupId)
-                        ? new MetadataStateMachine(stores.metaStore(groupId), around.metaListener())
-                        : openChunks(groupId);
-        machines.put(groupId, machine);
-        return machine;
-    }
-
-    private ChunkStateMachine openChunks(UUID groupId) {
         try {
-            return new ChunkStateMachine(groupId, stores, around.repairs(), this::digestOrdered);
+            ReplicatedStateMachine<?> machine =
+                    groupId.equals(metaGroupId)
+                            ? openMeta()
+                            : new ChunkStateMachine(
+                                    groupId, stores, around.repairs(), this::digestOrdered);
+            machines.put(groupId, machine);
+            return machine;
         } catch (StoreException e) {
             if (!e.isUnreadable()) {
                 throw e;
             }
             around.repairs().recordsDamaged(groupId, e.getMessage());
             throw new StateDamagedException("its records cannot be read", e);
+        }
+    }
+
+    private MetadataStateMachine openMeta() {
+        MetaStore store = stores.metaStore(metaGroupId);
+        try {
+            store.whenUnreadable(
+                    () -> around.repairs().recordsDamaged(metaGroupId, "a compaction failed"));
+            return new MetadataStateMachine(store, around.metaListener());
+        } catch (RuntimeException e) {
+            store.close();
+            throw e;
         }
     }
 

@@ -375,9 +375,9 @@ public final class ChunkStore implements AutoCloseable {
         family.endCompactions();
     }
 
-    /** Whether a compaction has met what the disk cannot read, now or before the start. */
-    public boolean isUnreadable() {
-        return !family.compacts();
+    /** See {@link ColumnFamily#whenUnreadable}. */
+    public void whenUnreadable(Runnable task) {
+        family.whenUnreadable(task);
     }
 
     /**

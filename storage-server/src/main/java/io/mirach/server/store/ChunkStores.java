@@ -5,6 +5,7 @@ import io.mirach.server.store.copy.StateImport;
 import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.failure.StoreFailureListener;
 import io.mirach.server.store.format.ChunkKeys;
+import io.mirach.server.store.rocks.BackgroundFailures;
 import io.mirach.server.store.rocks.BackgroundRate;
 import io.mirach.server.store.rocks.ColumnFamily;
 import io.mirach.server.store.rocks.FamilyNames;
@@ -30,6 +31,7 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.FlushOptions;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -59,7 +61,8 @@ public final class ChunkStores implements AutoCloseable {
     private final SegmentFiles segments;
     private final StripeRecords stripeRecords = new StripeRecords();
     private final UnreadableFamilies unreadable;
-    private final StoreFailureListener failureListener;
+    private final BackgroundFailures failures;
+    private final boolean flushOnClose;
     // Under this.
     private GroupFamilies families;
     private final Map<UUID, StateImport> imports = new HashMap<>();
@@ -71,7 +74,7 @@ public final class ChunkStores implements AutoCloseable {
     private ChunkStores(
             Path dir, StoreMemory memory, FreeSpace freeSpace, StoreFailureListener failureListener)
             throws RocksDBException, IOException {
-        this.failureListener = failureListener;
+        this.flushOnClose = memory.config().flushOnClose();
         this.dir = dir;
         this.freeSpace = freeSpace;
         this.rate = new BackgroundRate(memory.config().reclaimBytesPerSecond(), freeSpace);
@@ -83,11 +86,12 @@ public final class ChunkStores implements AutoCloseable {
             descriptors.add(descriptor(name));
         }
         List<ColumnFamilyHandle> opened = new ArrayList<>();
-        this.db = unreadable.open(options.database(), descriptors, opened);
+        this.db = RocksDB.open(options.database(), dir.toString(), descriptors, opened);
         for (int i = 0; i < opened.size(); i++) {
             handles.put(names.get(i), opened.get(i));
-            unreadable.opened(opened.get(i).getID(), names.get(i));
+            unreadable.opened(names.get(i), opened.get(i));
         }
+        this.failures = new BackgroundFailures(db, dir, unreadable, freeSpace, failureListener);
         this.segments = new SegmentFiles(dir.resolve(SEGMENTS));
         this.reclaimer = new SpaceReclaimer(dir);
         this.families = new GroupFamilies(dir);
@@ -291,7 +295,13 @@ public final class ChunkStores implements AutoCloseable {
 
     /** The state of the meta group; empty, and durably there, if it is new. One at a time. */
     public synchronized MetaStore metaStore(UUID groupId) {
-        return new MetaStore(open(META_PREFIX + groupId));
+        ColumnFamily family = open(META_PREFIX + groupId);
+        try {
+            return new MetaStore(family);
+        } catch (RuntimeException e) {
+            family.close();
+            throw e;
+        }
     }
 
     /**
@@ -320,9 +330,9 @@ public final class ChunkStores implements AutoCloseable {
         try (handle;
                 WriteBatch nothing = new WriteBatch();
                 WriteOptions options = new WriteOptions().setDisableWAL(true)) {
+            unreadable.forget(name);
             db.write(options, nothing);
             db.dropColumnFamily(handle);
-            unreadable.forget(name);
             Path folder = segments.drop(name);
             reclaimer.submit(name, () -> segments.deleteFolder(folder));
         } catch (RocksDBException e) {
@@ -334,10 +344,9 @@ public final class ChunkStores implements AutoCloseable {
 
     /** A store that refuses this refuses all writes, until it is opened anew: the process ends. */
     private StoreException refused(String what, RocksDBException e) {
-        unreadable.refused(db, e);
         StoreException failure = new StoreException(what, e);
         if (!StoreException.isNoSpace(e)) {
-            failureListener.failed("The store failed", failure);
+            failures.fail(failure);
         }
         return failure;
     }
@@ -358,14 +367,18 @@ public final class ChunkStores implements AutoCloseable {
         reclaimer.awaitEnd();
         segments.close();
         synchronized (this) {
-            handles.values().forEach(ColumnFamilyHandle::close);
-            handles.clear();
-            try {
-                // close() would swallow the failure of its last flush.
-                db.closeE();
+            try (FlushOptions flush = new FlushOptions().setAllowWriteStall(true)) {
+                if (flushOnClose && failures.fatal().isEmpty()) {
+                    db.flush(flush, List.copyOf(handles.values()));
+                }
             } catch (RocksDBException e) {
-                throw new StoreException("cannot close the store in " + dir, e);
+                throw failures.fatal()
+                        .orElseGet(() -> new StoreException("cannot close the store in " + dir, e));
             } finally {
+                failures.close();
+                handles.values().forEach(ColumnFamilyHandle::close);
+                handles.clear();
+                db.close();
                 options.close();
                 rate.close();
             }
@@ -395,14 +408,10 @@ public final class ChunkStores implements AutoCloseable {
                 throw refused("cannot create " + name + " in " + dir, e);
             }
             handles.put(name, handle);
-            unreadable.opened(handle.getID(), name);
+            unreadable.opened(name, handle);
         }
         ColumnFamily family =
-                new ColumnFamily(
-                        name, db, handle, rate, unreadable, failureListener, () -> closed(name));
-        if (unreadable.contains(name)) {
-            family.endCompactions();
-        }
+                new ColumnFamily(name, db, handle, rate, unreadable, failures, () -> closed(name));
         open.put(name, family);
         return family;
     }

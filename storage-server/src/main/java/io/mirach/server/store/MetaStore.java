@@ -147,6 +147,11 @@ public final class MetaStore implements AutoCloseable {
         return position.checkpoint(() -> {});
     }
 
+    /** See {@link ColumnFamily#whenUnreadable}. */
+    public void whenUnreadable(Runnable task) {
+        family.whenUnreadable(task);
+    }
+
     /** Closes this store, not the data dir. Waits for calls under way. Idempotent. */
     @Override
     public void close() {

@@ -74,13 +74,17 @@ final class StoreOptions implements AutoCloseable {
                 // Each column family has one writer: the thread that applies its log.
                 .setAllowConcurrentMemtableWrite(false)
                 .setMaxOpenFiles(config.maxOpenFiles())
-                .setAvoidFlushDuringShutdown(!config.flushOnClose())
+                // BackgroundFailures decides what a failed job means. All checksums are verified.
+                .setParanoidChecks(false)
+                // ChunkStores flushes before, while failures are still watched.
+                .setAvoidFlushDuringShutdown(true)
                 // Spreads write-back, so that a flush's fsync does not stall the Raft log's.
                 .setBytesPerSync(1 << 20)
                 .setRateLimiter(rate.limiter())
                 .setStatsDumpPeriodSec(0)
                 .setStatsPersistPeriodSec(0)
-                .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
+                // Only this level names the column family of a failed compaction.
+                .setInfoLogLevel(InfoLogLevel.INFO_LEVEL)
                 .setMaxLogFileSize(1 << 20)
                 .setKeepLogFileNum(4);
     }

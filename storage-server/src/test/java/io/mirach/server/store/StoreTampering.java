@@ -254,7 +254,8 @@ public final class StoreTampering {
     }
 
     private static void change(Path dir, UUID group, Change change) {
-        String wanted = "pg-" + new GroupFamilies(dir).current(group).name();
+        List<String> wanted =
+                List.of("pg-" + new GroupFamilies(dir).current(group).name(), "meta-" + group);
         List<ColumnFamilyHandle> handles = new ArrayList<>();
         try (Options options = new Options();
                 DBOptions dbOptions = new DBOptions();
@@ -271,7 +272,7 @@ public final class StoreTampering {
             boolean found = false;
             try (RocksDB db = RocksDB.open(dbOptions, dir.toString(), descriptors, handles)) {
                 for (ColumnFamilyHandle handle : handles) {
-                    if (new String(handle.getName(), StandardCharsets.UTF_8).equals(wanted)) {
+                    if (wanted.contains(new String(handle.getName(), StandardCharsets.UTF_8))) {
                         change.make(db, handle);
                         db.flush(flush, handle);
                         found = true;

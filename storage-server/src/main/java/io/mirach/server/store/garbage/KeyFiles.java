@@ -1,6 +1,5 @@
 package io.mirach.server.store.garbage;
 
-import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.rocks.BackgroundRate;
 import io.mirach.server.store.rocks.ColumnFamily;
 import java.util.Arrays;
@@ -38,8 +37,7 @@ final class KeyFiles {
      *     later; empty if there is no such file
      */
     Optional<byte[]> compactNext(byte[] after) {
-        return family.call(
-                "compaction",
+        return family.callToCompact(
                 (db, handle) -> {
                     Optional<SstFileMetaData> file = next(db, handle, after);
                     return file.isEmpty() || compact(db, handle, file.get())
@@ -77,10 +75,6 @@ final class KeyFiles {
                     options, handle, List.of(file.fileName()), LAST_LEVEL, USUAL_PATH, null);
             return true;
         } catch (RocksDBException e) {
-            if (StoreException.isNoSpace(e)) {
-                // Not past the failure listener: what is stored is as it was.
-                throw new StoreException("no room for a compaction of " + family.name(), e);
-            }
             if (isTaken(e) || !isThere(db, handle, file)) {
                 return false;
             }

@@ -1,10 +1,10 @@
 package io.mirach.server.store.rocks;
 
 import io.mirach.server.store.failure.StoreException;
-import io.mirach.server.store.failure.StoreFailureListener;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BiFunction;
 import java.util.function.LongSupplier;
@@ -45,7 +45,7 @@ public final class ColumnFamily implements AutoCloseable {
     private final ColumnFamilyHandle handle;
     private final BackgroundRate rate;
     private final UnreadableFamilies unreadable;
-    private final StoreFailureListener failureListener;
+    private final BackgroundFailures failures;
     private final Runnable onClose;
     private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
     private final WriteOptions writeOptions = new WriteOptions().setDisableWAL(true);
@@ -62,8 +62,7 @@ public final class ColumnFamily implements AutoCloseable {
 
     /**
      * @param rate of the data dir
-     * @param unreadable told of each refused write
-     * @param failureListener told when the disk fails a write
+     * @param failures told when a write or a compaction fails
      */
     public ColumnFamily(
             String name,
@@ -71,10 +70,10 @@ public final class ColumnFamily implements AutoCloseable {
             ColumnFamilyHandle handle,
             BackgroundRate rate,
             UnreadableFamilies unreadable,
-            StoreFailureListener failureListener,
+            BackgroundFailures failures,
             Runnable onClose) {
         this.unreadable = unreadable;
-        this.failureListener = failureListener;
+        this.failures = failures;
         this.name = name;
         this.db = db;
         this.handle = handle;
@@ -96,16 +95,32 @@ public final class ColumnFamily implements AutoCloseable {
 
     /** The same for work that writes: if the disk fails it, the process must end. */
     private <T> T change(String what, NativeCall<T> work) {
+        Optional<StoreException> fatal = failures.fatal();
+        if (fatal.isPresent()) {
+            throw new StoreException(what + " refused in " + name, fatal.get());
+        }
         return run(
                 what,
                 work,
                 (detail, e) -> {
-                    unreadable.refused(db, e);
                     StoreException failure = new StoreException(detail, e);
                     if (e.getStatus() != null && e.getStatus().getCode() == Status.Code.IOError) {
-                        failureListener.failed("The store failed", failure);
+                        failures.fail(failure);
                     }
                     return failure;
+                });
+    }
+
+    /** The same for a compaction, which reads and writes: see {@link BackgroundFailures}. */
+    public <T> T callToCompact(NativeCall<T> work) {
+        return run(
+                "compaction",
+                work,
+                (detail, e) -> {
+                    if (StoreException.isUnreadable(e)) {
+                        failures.judge(FailedJob.compaction(name, e));
+                    }
+                    return new StoreException(detail, e);
                 });
     }
 
@@ -259,8 +274,7 @@ public final class ColumnFamily implements AutoCloseable {
      * @param ranges start and end keys in turn
      */
     public void compact(List<byte[]> ranges) {
-        change(
-                "compaction",
+        callToCompact(
                 (openDb, openHandle) -> {
                     for (int i = 0; i < ranges.size() && !closing; i += 2) {
                         compact(openDb, openHandle, ranges.get(i), ranges.get(i + 1));
@@ -271,8 +285,7 @@ public final class ColumnFamily implements AutoCloseable {
 
     /** Compacts everything. Blocks for as long as it takes; ends early when closing. */
     public void compactAll() {
-        change(
-                "compaction",
+        callToCompact(
                 (openDb, openHandle) -> {
                     compact(openDb, openHandle, null, null);
                     return null;
@@ -297,7 +310,7 @@ public final class ColumnFamily implements AutoCloseable {
                                     .setEnableBlobGarbageCollection(enabled)
                                     .setBlobGarbageCollectionAgeCutoff(oldestPart)
                                     .setBlobGarbageCollectionForceThreshold(forced ? 0.5 : 1)
-                                    .setDisableAutoCompactions(onlyAsked || !compacts)
+                                    .setDisableAutoCompactions(onlyAsked || !compacts())
                                     .build());
                     return null;
                 });
@@ -305,8 +318,7 @@ public final class ColumnFamily implements AutoCloseable {
 
     /**
      * What the disk cannot read is in this column family's files. A compaction that meets it fails,
-     * and RocksDB then takes no more writes of any group of the data dir. So none begins from now
-     * on, whoever asks.
+     * so none begins from now on, whoever asks.
      */
     public void endCompactions() {
         compacts = false;
@@ -314,12 +326,20 @@ public final class ColumnFamily implements AutoCloseable {
     }
 
     public boolean compacts() {
-        return compacts;
+        return compacts && !unreadable.contains(name);
+    }
+
+    /**
+     * Runs {@code task} when a compaction meets what the disk cannot read; at once if one has. It
+     * must not block.
+     */
+    public void whenUnreadable(Runnable task) {
+        unreadable.watch(name, task);
     }
 
     private void compact(RocksDB openDb, ColumnFamilyHandle openHandle, byte[] from, byte[] to)
             throws RocksDBException {
-        if (!compacts) {
+        if (!compacts()) {
             return;
         }
         try (CompactRangeOptions options =
@@ -335,10 +355,6 @@ public final class ColumnFamily implements AutoCloseable {
             try {
                 openDb.compactRange(openHandle, from, to, options);
             } catch (RocksDBException e) {
-                if (StoreException.isNoSpace(e)) {
-                    // Not past the failure listener: what is stored is as it was.
-                    throw new StoreException("no room for a compaction of " + name, e);
-                }
                 if (!closing) {
                     throw e;
                 }
@@ -395,6 +411,7 @@ public final class ColumnFamily implements AutoCloseable {
         } finally {
             lock.writeLock().unlock();
         }
+        unreadable.unwatch(name);
         onClose.run();
     }
 }

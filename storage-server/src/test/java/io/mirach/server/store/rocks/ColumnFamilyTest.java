@@ -24,18 +24,22 @@ class ColumnFamilyTest {
     @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void closeWaitsForABatchThatOthersWriteBeside() throws Exception {
         RocksLibrary.load();
+        UnreadableFamilies unreadable = new UnreadableFamilies(dir);
         try (FreeSpace freeSpace = TestDisks.of(dir, () -> Long.MAX_VALUE, 0, 0);
                 BackgroundRate rate = new BackgroundRate(1 << 20, freeSpace);
                 Options options = new Options().setCreateIfMissing(true);
-                RocksDB db = RocksDB.open(options, dir.toString())) {
+                RocksDB db = RocksDB.open(options, dir.toString());
+                BackgroundFailures failures =
+                        new BackgroundFailures(
+                                db, dir, unreadable, freeSpace, StoreFailureListener.NONE)) {
             ColumnFamily family =
                     new ColumnFamily(
                             "default",
                             db,
                             db.getDefaultColumnFamily(),
                             rate,
-                            new UnreadableFamilies(dir),
-                            StoreFailureListener.NONE,
+                            unreadable,
+                            failures,
                             () -> {});
             Thread committer =
                     new Thread(

@@ -1,6 +1,7 @@
 package io.mirach.server.store.rocks;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
 
 import io.mirach.model.LayerId;
 import io.mirach.raft.LogPosition;
@@ -61,7 +62,7 @@ class UnopenedTableTest {
     private void requireThatOnlyOneIsHurt() {
         stores = ChunkStores.open(dir, memory);
         try (ChunkStore well = stores.chunkStore(WELL)) {
-            assertThat(well.isUnreadable()).isFalse();
+            well.whenUnreadable(() -> fail("it has no damage"));
             write(well);
             assertThat(well.durablePosition()).isEqualTo(TWICE);
         }
@@ -71,7 +72,7 @@ class UnopenedTableTest {
         stores = ChunkStores.open(dir, memory);
         try (ChunkStore fresh = stores.chunkStore(HURT);
                 ChunkStore well = stores.chunkStore(WELL)) {
-            assertThat(fresh.isUnreadable()).isFalse();
+            fresh.whenUnreadable(() -> fail("it is new"));
             assertThat(fresh.durablePosition()).isEqualTo(LogPosition.NONE);
             assertThat(well.durablePosition()).isEqualTo(TWICE);
         }

@@ -1,0 +1,163 @@
+package io.mirach.server.store.rocks;
+
+import io.mirach.raft.DurableFiles;
+import io.mirach.server.store.failure.StoreException;
+import io.mirach.server.store.failure.StoreFailureListener;
+import io.mirach.server.store.space.FreeSpace;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides what a failed flush or compaction means for a data dir.
+ *
+ * <p>With {@code paranoid_checks} RocksDB decides, and takes no more writes of any column family,
+ * even if a compaction has only met one bad sector. Without, it discards what the job wrote, counts
+ * the failure and goes on. So this watches the count. A file that cannot be read concerns its
+ * column family alone. A failed write ends the store, and so does a failure of unknown cause.
+ *
+ * <p>Thread-safe.
+ */
+public final class BackgroundFailures implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(BackgroundFailures.class);
+    private static final long INTERVAL_MS = 100;
+    // RocksDB counts a failure just before it logs it. A disk that fails takes no log either.
+    private static final int LOOKS_FOR_A_CAUSE = 30;
+    private static final String PROBE = "probe";
+
+    private final RocksDB db;
+    private final Path dir;
+    private final FreeSpace freeSpace;
+    private final InfoLog infoLog;
+    private final UnreadableFamilies unreadable;
+    private final StoreFailureListener listener;
+    private final ScheduledExecutorService executor;
+    private volatile Optional<StoreException> fatal = Optional.empty();
+    // Under this.
+    private long judged;
+    private int looksInVain;
+
+    /** Watches a RocksDB that has just been opened in {@code dir}. Close it before RocksDB. */
+    public BackgroundFailures(
+            RocksDB db,
+            Path dir,
+            UnreadableFamilies unreadable,
+            FreeSpace freeSpace,
+            StoreFailureListener listener)
+            throws IOException {
+        this.db = db;
+        this.dir = dir;
+        this.freeSpace = freeSpace;
+        this.infoLog = new InfoLog(dir);
+        this.unreadable = unreadable;
+        this.listener = listener;
+        this.executor =
+                Executors.newSingleThreadScheduledExecutor(
+                        task -> {
+                            Thread thread = new Thread(task, "store-watch-" + dir.getFileName());
+                            thread.setDaemon(true);
+                            return thread;
+                        });
+        executor.scheduleWithFixedDelay(
+                this::look, INTERVAL_MS, INTERVAL_MS, TimeUnit.MILLISECONDS);
+    }
+
+    /** Why the store takes no more writes, if it does not. */
+    public Optional<StoreException> fatal() {
+        return fatal;
+    }
+
+    /** Ends the store, which is open. The listener is told before anybody who waits for a flush. */
+    public void fail(StoreException why) {
+        listener.failed("The store failed", why);
+        fatal = Optional.of(why);
+        db.cancelAllBackgroundWork(false);
+    }
+
+    /** The store is open. */
+    void judge(FailedJob job) {
+        switch (job.kind()) {
+            case UNREADABLE -> quarantine(job.compacted().orElseThrow(), job.error());
+            case NO_SPACE -> LOG.warn("A compaction ran out of space: {}", job.error());
+            case FATAL -> fail(new StoreException("RocksDB cannot write: " + job.error()));
+        }
+    }
+
+    private void quarantine(String family, String why) {
+        try {
+            unreadable.found(db, family, why);
+        } catch (RocksDBException e) {
+            fail(new StoreException("cannot end the compactions of " + family, e));
+        }
+    }
+
+    private synchronized void look() {
+        if (executor.isShutdown() || fatal.isPresent()) {
+            return;
+        }
+        try {
+            long counted = db.getLongProperty("rocksdb.background-errors");
+            if (counted > judged) {
+                judgeUpTo(counted);
+            }
+        } catch (RocksDBException | RuntimeException e) {
+            fail(new StoreException("cannot tell whether RocksDB's jobs fail", e));
+        }
+    }
+
+    private void judgeUpTo(long counted) throws RocksDBException {
+        Map<Long, FailedJob> jobs = loggedJobs();
+        while (judged < counted && jobs.containsKey(judged + 1)) {
+            judged++;
+            looksInVain = 0;
+            judge(jobs.get(judged));
+        }
+        if (judged < counted && ++looksInVain >= LOOKS_FOR_A_CAUSE) {
+            judged++;
+            looksInVain = 0;
+            judgeUnlogged();
+        }
+    }
+
+    private void judgeUnlogged() throws RocksDBException {
+        // A flush that failed leaves its memtable behind.
+        if (freeSpace.isLow()
+                && db.getAggregatedLongProperty("rocksdb.num-immutable-mem-table") == 0) {
+            LOG.warn("A compaction failed in {}, which is full", dir);
+            return;
+        }
+        // The operator is to read what the disk says.
+        Path probe = dir.resolve(PROBE);
+        try {
+            DurableFiles.replace(probe, new byte[1]);
+            Files.delete(probe);
+            fail(new StoreException("a job of RocksDB failed, and its LOG does not say why"));
+        } catch (IOException e) {
+            fail(new StoreException("RocksDB cannot write", e));
+        }
+    }
+
+    private Map<Long, FailedJob> loggedJobs() {
+        try {
+            return infoLog.failedJobs();
+        } catch (IOException e) {
+            LOG.debug("cannot read RocksDB's log", e);
+            return Map.of();
+        }
+    }
+
+    /** Waits for a look that is under way. */
+    @Override
+    public synchronized void close() {
+        executor.shutdown();
+    }
+}
