@@ -12,6 +12,7 @@
   <description>Distributed block storage: volumes replicated by Raft, kept in RocksDB, served over NBD.</description>
 
   <modules>
+    <module>ops/architecture</module>
     <module>raft</module>
     <module>storage-client</module>
     <module>storage-server</module>
@@ -328,6 +329,7 @@
           <java>
             <includes>
               <include>*/src/*/java/**/*.java</include>
+              <include>ops/architecture/src/test/java/**/*.java</include>
             </includes>
             <googleJavaFormat>
               <version>${google.java.format.version}</version>
@@ -348,4 +350,29 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- For the inner loop and ops/bin/mirach: one seed for each model test, no Error Prone, and JVMs that start quickly. -->
+    <profile>
+      <id>quick</id>
+      <properties>
+        <mirach.test.jvm.args>${mirach.it.jvm.args} -Dmirach.seed=1</mirach.test.jvm.args>
+      </properties>
+      <build>
+        <!-- A build without this profile must not take these classes for checked. -->
+        <directory>${project.basedir}/target/quick</directory>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <compilerArgs combine.self="override">
+                <arg>-XDstringConcat=inline</arg>
+              </compilerArgs>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

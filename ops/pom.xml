@@ -35,11 +35,6 @@
       <artifactId>logback-classic</artifactId>
       <scope>compile</scope>
     </dependency>
-    <dependency>
-      <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit-junit5</artifactId>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
 
   <build>

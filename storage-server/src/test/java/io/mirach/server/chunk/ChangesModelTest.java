@@ -20,6 +20,7 @@ import io.mirach.protocol.data.BlockStatusRequest;
 import io.mirach.protocol.data.ReadReply;
 import io.mirach.protocol.data.ReadRequest;
 import io.mirach.protocol.data.WriteIdentity;
+import io.mirach.server.Seeds;
 import io.mirach.server.store.StoreConfigs;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -125,8 +126,7 @@ class ChangesModelTest {
     private int freed;
 
     static List<Long> seeds() {
-        Long given = Long.getLong("mirach.seed");
-        return given != null ? List.of(given) : List.of(1L, 2L, 3L, 4L, 5L, System.nanoTime());
+        return Seeds.upTo(5, System.nanoTime());
     }
 
     @ParameterizedTest(name = "seed {0}")

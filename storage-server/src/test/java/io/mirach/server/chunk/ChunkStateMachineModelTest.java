@@ -6,6 +6,7 @@ import io.mirach.model.Block;
 import io.mirach.model.BlockRange;
 import io.mirach.model.LayerId;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.server.Seeds;
 import io.mirach.server.store.StoreConfigs;
 import io.mirach.server.store.StoreDump;
 import io.mirach.server.store.read.AllocatedRuns;
@@ -34,8 +35,7 @@ class ChunkStateMachineModelTest {
     @TempDir Path dir;
 
     static List<Long> seeds() {
-        Long given = Long.getLong("mirach.seed");
-        return given != null ? List.of(given) : List.of(1L, 2L, System.nanoTime());
+        return Seeds.upTo(2, System.nanoTime());
     }
 
     @ParameterizedTest(name = "seed {0}")

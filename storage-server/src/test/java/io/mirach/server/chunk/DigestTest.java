@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mirach.model.LayerId;
 import io.mirach.protocol.cluster.GroupOrder;
+import io.mirach.server.Seeds;
 import io.mirach.server.cluster.ReplicaDigest;
 import io.mirach.server.maintenance.Digests;
 import io.mirach.server.store.StoreConfigs;
@@ -30,7 +31,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Replicas are hashed where their logs order it: equal if, and only if, they hold the same. */
 class DigestTest {
@@ -101,8 +102,12 @@ class DigestTest {
         assertThat(digestNow(leader)).isNotEqualTo(before).isNotEqualTo(digestNow(follower));
     }
 
+    static List<Long> seeds() {
+        return Seeds.upTo(3);
+    }
+
     @ParameterizedTest(name = "seed {0}")
-    @ValueSource(longs = {1, 2, 3})
+    @MethodSource("seeds")
     void replicasAreEqualWhereTheOrderStandsHoweverTheyKeepTheirFiles(long seed) {
         Random random = new Random(seed);
         RandomWriter writer = new RandomWriter(random);

@@ -7,6 +7,7 @@ import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.data.WriteIdentity;
 import io.mirach.raft.LogPosition;
+import io.mirach.server.Seeds;
 import io.mirach.server.store.StoreConfigs;
 import io.mirach.server.store.StoreDump;
 import io.mirach.server.store.copy.StateExport;
@@ -36,8 +37,7 @@ class ImportModelTest {
     @TempDir Path dir;
 
     static List<Long> seeds() {
-        Long given = Long.getLong("mirach.seed");
-        return given != null ? List.of(given) : List.of(1L, 2L, 3L, System.nanoTime());
+        return Seeds.upTo(3, System.nanoTime());
     }
 
     /** One run: a leader that is written to, and a replica that imports from it. */

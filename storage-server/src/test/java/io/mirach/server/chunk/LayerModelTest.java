@@ -10,6 +10,7 @@ import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.protocol.data.WriteIdentity;
+import io.mirach.server.Seeds;
 import io.mirach.server.store.ChunkBatch;
 import io.mirach.server.store.StoreConfigs;
 import io.mirach.server.store.copy.StateDigests;
@@ -58,8 +59,7 @@ class LayerModelTest {
     @TempDir Path dir;
 
     static List<Long> seeds() {
-        Long given = Long.getLong("mirach.seed");
-        return given != null ? List.of(given) : List.of(1L, 2L, 2017L, System.nanoTime());
+        return Seeds.upTo(2, 2017, System.nanoTime());
     }
 
     /** A volume, and what each of its versions holds. */

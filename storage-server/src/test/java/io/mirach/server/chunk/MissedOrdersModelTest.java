@@ -14,6 +14,7 @@ import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.protocol.data.WriteIdentity;
+import io.mirach.server.Seeds;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.MetaState;
@@ -36,7 +37,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Snapshots, rollbacks, clones and deletions in two placement groups, one of which hears of nothing
@@ -61,8 +62,12 @@ class MissedOrdersModelTest {
     private Replica behind;
     private boolean hears = true;
 
+    static List<Long> seeds() {
+        return Seeds.upTo(12);
+    }
+
     @ParameterizedTest(name = "seed {0}")
-    @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12})
+    @MethodSource("seeds")
     void aGroupThatMissedOrdersIsToldWhatThereIs(long seed) {
         random = new Random(seed);
         complete = new Replica(dir.resolve("complete"), StoreConfigs.unflushed());

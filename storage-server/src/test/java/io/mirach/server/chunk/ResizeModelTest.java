@@ -8,6 +8,7 @@ import io.mirach.model.Slot;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.protocol.data.WriteIdentity;
+import io.mirach.server.Seeds;
 import io.mirach.server.store.StoreConfigs;
 import io.mirach.server.store.copy.StateDigests;
 import io.mirach.server.store.copy.StateExport;
@@ -24,7 +25,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * A volume that grows and shrinks between writes, discards and snapshots, against a map in memory,
@@ -48,8 +49,12 @@ class ResizeModelTest {
     private long version;
     private int sizeBlocks = (int) (Commands.SIZE_BYTES / Block.BYTES);
 
+    static List<Long> seeds() {
+        return Seeds.upTo(6);
+    }
+
     @ParameterizedTest(name = "seed {0}")
-    @ValueSource(longs = {1, 2, 3, 4, 5, 6})
+    @MethodSource("seeds")
     void whatIsBeyondAnEndIsGoneAndSnapshotsStay(long seed) throws Exception {
         random = new Random(seed);
         try (Replica leader = new Replica(dir.resolve("leader"), StoreConfigs.unflushed());

@@ -13,6 +13,7 @@ import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.protocol.data.WriteIdentity;
+import io.mirach.server.Seeds;
 import io.mirach.server.metadata.AccessCommand;
 import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.SnapshotCommand;
@@ -27,7 +28,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Snapshots of a volume on three placement groups, while a guest writes an ordered journal to it
@@ -95,12 +96,12 @@ class SnapshotModelTest {
 
     private int checked;
 
+    static List<Long> seeds() {
+        return Seeds.upTo(24, 124, 127);
+    }
+
     @ParameterizedTest(name = "seed {0}")
-    @ValueSource(
-            longs = {
-                124, 127, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21,
-                22, 23, 24
-            })
+    @MethodSource("seeds")
     void aSnapshotIsAPrefixOfWhatWasWritten(long seed) {
         random = new Random(seed);
         // From a volume with one owner to one of a cluster file system.

@@ -12,6 +12,7 @@ import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.data.WriteIdentity;
+import io.mirach.server.Seeds;
 import io.mirach.server.metadata.AccessCommand;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaFixtures;
@@ -31,7 +32,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Snapshots of several volumes at one instant, while a database writes an ordered journal across
@@ -84,8 +85,12 @@ class SnapshotSetModelTest {
     private int acknowledged;
     private int givenUp;
 
+    static List<Long> seeds() {
+        return Seeds.upTo(10);
+    }
+
     @ParameterizedTest(name = "seed {0}")
-    @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10})
+    @MethodSource("seeds")
     void aSetIsAPrefixOfWhatWasWrittenAcrossItsVolumes(long seed) {
         random = new Random(seed);
         try (JournalGroups opened = new JournalGroups(dir)) {

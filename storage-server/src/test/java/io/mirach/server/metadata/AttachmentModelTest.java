@@ -10,6 +10,7 @@ import io.mirach.model.Export;
 import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.server.Seeds;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -19,7 +20,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Random attaches, detaches, evictions, orders and migrations of one volume at four gateways, while
@@ -43,8 +44,12 @@ class AttachmentModelTest {
     private Random random;
     private MetaState state;
 
+    static List<Long> seeds() {
+        return Seeds.upTo(20);
+    }
+
     @ParameterizedTest(name = "seed {0}")
-    @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20})
+    @MethodSource("seeds")
     void nobodyIsAdmittedBesideOneThatItMayNotStandBeside(long seed) {
         random = new Random(seed);
         List<MetaCommand> start =

@@ -10,6 +10,7 @@ import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Replica;
 import io.mirach.model.ReplicaSet;
 import io.mirach.model.StorageNode;
+import io.mirach.server.Seeds;
 import io.mirach.server.metadata.GroupCommand;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaFixtures;
@@ -30,7 +31,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Plans against a model of the cluster: nodes come, go, lose their disks and are drained, replicas
@@ -343,8 +344,12 @@ class PlacementModelTest {
                 });
     }
 
+    static List<Long> seeds() {
+        return Seeds.upTo(20);
+    }
+
     @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20})
+    @MethodSource("seeds")
     void everyGroupIsLedAllAlongAndWholeAndEvenlySpreadInTheEnd(long seed) {
         random = new Random(seed);
         form(4 + random.nextInt(2), 6);
