@@ -23,37 +23,38 @@ import java.util.Optional;
  * Blocks. Thread-safe.
  */
 final class AccessAdmin {
-    private final ClusterAdmin cluster;
+    private final MetaLeader leader;
+    private final GatewayAdmin gatewayAdmin;
     private final ClusterService service;
     private final NodeObservations observations;
     private final AttachmentTerms terms;
 
     AccessAdmin(
-            ClusterAdmin cluster,
+            MetaLeader leader,
+            GatewayAdmin gatewayAdmin,
             ClusterService service,
             NodeObservations observations,
             AttachmentTerms terms) {
-        this.cluster = cluster;
+        this.leader = leader;
+        this.gatewayAdmin = gatewayAdmin;
         this.service = service;
         this.observations = observations;
         this.terms = terms;
     }
 
     ExportView export(String name, ExportRequest request) throws InterruptedException {
-        ClusterImage image = cluster.readyImage();
+        ClusterImage image = leader.readyImage();
         Volume volume = ClusterService.requireVolume(image, name);
         String gateway =
-                request.gateway().isPresent()
-                        ? request.gateway().get()
-                        : cluster.gatewayAdmin().only(image);
+                request.gateway().isPresent() ? request.gateway().get() : gatewayAdmin.only(image);
         Export export = new Export(volume.id(), gateway, request.mode(), 0);
-        cluster.change(
+        leader.change(
                 new AccessCommand.SetExport(
                         export,
                         request.force(),
                         migrationWindowMs(request),
                         service.expired(volume.id())));
-        return cluster.reports(image).export(export);
+        return leader.reports(image).export(export);
     }
 
     private static long migrationWindowMs(ExportRequest request) {
@@ -77,7 +78,7 @@ final class AccessAdmin {
      * @param gateway whose order; may be left out if there is only one
      */
     void removeExport(String name, Optional<String> gateway) {
-        ClusterImage image = cluster.readyImage();
+        ClusterImage image = leader.readyImage();
         VolumeId id = ClusterService.requireVolume(image, name).id();
         List<String> ordered =
                 image.accessTo(id).exports().stream()
@@ -85,7 +86,7 @@ final class AccessAdmin {
                         .filter(g -> gateway.isEmpty() || g.equals(gateway.get()))
                         .toList();
         if (!ordered.isEmpty()) {
-            cluster.change(new AccessCommand.RemoveExport(id, only(name, ordered)));
+            leader.change(new AccessCommand.RemoveExport(id, only(name, ordered)));
         }
     }
 
@@ -105,7 +106,7 @@ final class AccessAdmin {
     }
 
     void detach(String name, DetachRequest request) {
-        ClusterImage image = cluster.readyImage();
+        ClusterImage image = leader.readyImage();
         Volume volume = ClusterService.requireVolume(image, name);
         VolumeAccess access = image.accessTo(volume.id());
         List<String> holders =
@@ -136,14 +137,14 @@ final class AccessAdmin {
                                     + name)
                     .withRemedy("disconnect its NBD clients, or add --force to fence it");
         }
-        ClusterAdmin.join(
+        MetaLeader.join(
                 request.force()
                         ? service.revoke(
                                 volume.id(),
                                 attachment.gateway(),
                                 "an operator detached it by force")
                         : service.release(volume.id(), attachment.epoch()),
-                ClusterAdmin.CHANGE_TIMEOUT_MS);
+                MetaLeader.CHANGE_TIMEOUT_MS);
     }
 
     /** Whether its gateway announces itself, or its holder, which need not be one, renews it. */

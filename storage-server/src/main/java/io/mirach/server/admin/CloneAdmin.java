@@ -23,19 +23,21 @@ import org.slf4j.LoggerFactory;
 final class CloneAdmin {
     private static final Logger LOG = LoggerFactory.getLogger(CloneAdmin.class);
 
-    private final ClusterAdmin cluster;
+    private final MetaLeader leader;
+    private final VolumeAdmin volumeAdmin;
     private final SnapshotAdmin snapshots;
     private final Clock clock;
 
-    CloneAdmin(ClusterAdmin cluster, SnapshotAdmin snapshots, Clock clock) {
-        this.cluster = cluster;
+    CloneAdmin(MetaLeader leader, VolumeAdmin volumeAdmin, SnapshotAdmin snapshots, Clock clock) {
+        this.leader = leader;
+        this.volumeAdmin = volumeAdmin;
         this.snapshots = snapshots;
         this.clock = clock;
     }
 
     /** Returns the clone once it can be used; if that takes long, the answer says CREATING. */
     VolumeView create(String parentName, CloneRequest request) {
-        ClusterImage image = cluster.readyImage();
+        ClusterImage image = leader.readyImage();
         Volume parent = ClusterService.requireVolume(image, parentName);
         if (image.volumeNamed(request.name()).isPresent()) {
             throw new MirachException(
@@ -71,7 +73,7 @@ final class CloneAdmin {
     /** Wherever the leader is by now: it may be the change of leaders that made the clone fail. */
     private void drop(Volume parent, long snapshot) {
         try {
-            cluster.changeAnywhere(
+            leader.changeAnywhere(
                     new SnapshotCommand.DeleteSnapshot(parent.id(), snapshot, clock.millis()));
         } catch (MirachException e) {
             // Gone with the clone, if that was made after all.
@@ -86,7 +88,7 @@ final class CloneAdmin {
             boolean dropSnapshot,
             CloneRequest request) {
         long clone =
-                cluster.change(
+                leader.change(
                                 new VolumeCommand.CloneVolume(
                                         parent.id(),
                                         snapshot,
@@ -95,14 +97,14 @@ final class CloneAdmin {
                                         request.sizeBytes().orElse(snapshotBytes),
                                         clock.millis()))
                         .id();
-        return cluster.created(new VolumeId(clone), request.name());
+        return volumeAdmin.created(new VolumeId(clone), request.name());
     }
 
     /** Returns at once: the copying goes on by itself. */
     VolumeView flatten(String name) {
-        VolumeId id = ClusterService.requireVolume(cluster.readyImage(), name).id();
-        cluster.change(new VolumeCommand.FlattenVolume(id));
-        ClusterImage image = cluster.readyImage();
-        return cluster.reports(image).volume(ClusterService.requireVolume(image, name), Map.of());
+        VolumeId id = ClusterService.requireVolume(leader.readyImage(), name).id();
+        leader.change(new VolumeCommand.FlattenVolume(id));
+        ClusterImage image = leader.readyImage();
+        return leader.reports(image).volume(ClusterService.requireVolume(image, name), Map.of());
     }
 }

@@ -18,10 +18,11 @@ final class ClusterRoutes {
     private ClusterRoutes() {}
 
     static void add(LeaderRoutes routes) {
-        routes.get(Routes.STATUS, (admin, request) -> admin.status());
-        routes.get(Routes.DF, (admin, request) -> admin.observedReports().space().df());
-        routes.get(Routes.SPACE, (admin, request) -> admin.space());
-        routes.get(Routes.GATEWAYS, (admin, request) -> admin.reports().gateways());
+        routes.get(Routes.STATUS, (admin, request) -> admin.statusAdmin().status());
+        routes.get(
+                Routes.DF, (admin, request) -> admin.statusAdmin().observedReports().space().df());
+        routes.get(Routes.SPACE, (admin, request) -> admin.statusAdmin().space());
+        routes.get(Routes.GATEWAYS, (admin, request) -> admin.statusAdmin().reports().gateways());
         routes.delete(
                 Routes.GATEWAY,
                 (admin, request) ->
@@ -31,7 +32,7 @@ final class ClusterRoutes {
     }
 
     private static void nodes(LeaderRoutes routes) {
-        routes.get(Routes.NODES, (admin, request) -> admin.observedReports().nodes());
+        routes.get(Routes.NODES, (admin, request) -> admin.statusAdmin().observedReports().nodes());
         routes.get(Routes.NODE_LOSS, (admin, request) -> admin.nodeAdmin().loss(nodeName(request)));
         routes.get(Routes.ADVICE, (admin, request) -> admin.nodeAdmin().advice());
         routes.post(
@@ -48,14 +49,16 @@ final class ClusterRoutes {
     }
 
     private static void placementGroups(LeaderRoutes routes) {
-        routes.get(Routes.PGS, (admin, request) -> admin.observedReports().placementGroups());
+        routes.get(
+                Routes.PGS,
+                (admin, request) -> admin.statusAdmin().observedReports().placementGroups());
         routes.order(
                 Routes.PGS_SCRUB,
-                (admin, request) -> admin.scrub(body(request, ScrubRequest.class)));
+                (admin, request) -> admin.scrubAdmin().scrub(body(request, ScrubRequest.class)));
         routes.get(
                 Routes.PG_VERIFICATION,
-                (admin, request) -> admin.verification(pg(request), digest(request)));
-        routes.post(Routes.PG_VERIFY, (admin, request) -> admin.verify(pg(request)));
+                (admin, request) -> admin.scrubAdmin().verification(pg(request), digest(request)));
+        routes.post(Routes.PG_VERIFY, (admin, request) -> admin.scrubAdmin().verify(pg(request)));
         routes.get(
                 Routes.PG_RECOVERY,
                 (admin, request) ->

@@ -15,11 +15,11 @@ import java.util.Optional;
 final class GatewayAdmin {
     private static final long POLL_HEARTBEATS_MS = 100;
 
-    private final ClusterAdmin cluster;
+    private final MetaLeader leader;
     private final NodeObservations observations;
 
-    GatewayAdmin(ClusterAdmin cluster, NodeObservations observations) {
-        this.cluster = cluster;
+    GatewayAdmin(MetaLeader leader, NodeObservations observations) {
+        this.leader = leader;
         this.observations = observations;
     }
 
@@ -66,7 +66,7 @@ final class GatewayAdmin {
      * @param force also if it is up or holds volumes: they are taken from it
      */
     void remove(String name, boolean force) throws InterruptedException {
-        ClusterImage image = cluster.readyImage();
+        ClusterImage image = leader.readyImage();
         if (!image.gateways().containsKey(name)) {
             throw new MirachException(
                             ErrorCode.NO_SUCH_GATEWAY, "no gateway is named '" + name + "'")
@@ -78,21 +78,21 @@ final class GatewayAdmin {
         }
         for (VolumeAccess access : image.access().values()) {
             if (access.heldBy(name).isPresent()) {
-                cluster.change(
+                leader.change(
                         new AccessCommand.Revoke(
                                 access.volume(),
                                 name,
                                 "an operator removed gateway " + name + " by force"));
             } else if (access.exportAt(name).isPresent()) {
-                cluster.change(new AccessCommand.RemoveExport(access.volume(), name));
+                leader.change(new AccessCommand.RemoveExport(access.volume(), name));
             }
         }
-        cluster.change(new NodeCommand.RemoveGateway(name));
+        leader.change(new NodeCommand.RemoveGateway(name));
     }
 
     /** Releases that do not know of removals end with such an entry of the meta group's log. */
     private void requireReleases(ClusterImage image) throws InterruptedException {
-        cluster.awaitObserved();
+        leader.awaitObserved();
         Optional<String> older = observations.memberOfOlderRelease(image);
         if (older.isPresent()) {
             throw new MirachException(

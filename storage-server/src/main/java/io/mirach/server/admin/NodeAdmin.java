@@ -37,12 +37,14 @@ import java.util.stream.Collectors;
 final class NodeAdmin {
     private static final long MAX_MAINTENANCE_MS = 7L * 24 * 3_600_000;
 
-    private final ClusterAdmin cluster;
+    private final MetaLeader leader;
+    private final StatusAdmin statusAdmin;
     private final Outlook outlook;
     private final Clock clock;
 
-    NodeAdmin(ClusterAdmin cluster, Outlook outlook, Clock clock) {
-        this.cluster = cluster;
+    NodeAdmin(MetaLeader leader, StatusAdmin statusAdmin, Outlook outlook, Clock clock) {
+        this.leader = leader;
+        this.statusAdmin = statusAdmin;
         this.outlook = outlook;
         this.clock = clock;
     }
@@ -54,7 +56,7 @@ final class NodeAdmin {
      * counts once it is heard under that name. Repeated after an interruption it goes on.
      */
     NodeSummary add(AddNodeRequest request) {
-        ClusterImage image = cluster.readyImage();
+        ClusterImage image = leader.readyImage();
         AdminClient client = new AdminClient(List.of(HttpEndpoint.parse(request.httpAddress())));
         NodeView view = client.node();
         StorageNode known = image.nodes().get(view.name());
@@ -75,7 +77,7 @@ final class NodeAdmin {
                         ? known
                         : view.asNode(UUID::randomUUID);
         if (!node.equals(known)) {
-            cluster.change(
+            leader.change(
                     new NodeCommand.AddNode(node, known == null ? List.of() : known.dataDirs()));
         }
         client.initNode(
@@ -85,12 +87,12 @@ final class NodeAdmin {
                         node.dataDirs().stream().map(DataDir::id).toList(),
                         metaMembers(image)));
         ClusterImage joined =
-                cluster.settled(
+                leader.settled(
                         current ->
                                 Optional.ofNullable(current.nodes().get(view.name()))
                                         .filter(n -> n.duty().state() == NodeDuty.State.JOINING)
                                         .isEmpty());
-        return cluster.reports(joined).node(require(joined, view.name()));
+        return leader.reports(joined).node(require(joined, view.name()));
     }
 
     private static void requireAddable(
@@ -215,7 +217,7 @@ final class NodeAdmin {
     }
 
     NodeSummary setDuty(String name, NodeDutyRequest request) {
-        ClusterImage image = cluster.readyImage();
+        ClusterImage image = leader.readyImage();
         NodeDuty before = require(image, name).duty();
         if (before.state() == NodeDuty.State.JOINING) {
             throw new MirachException(ErrorCode.NOT_READY, "node '" + name + "' has not joined yet")
@@ -231,14 +233,14 @@ final class NodeAdmin {
             long ms = request.maintenanceMs().getAsLong();
             after = after.inMaintenanceUntil(ms == 0 ? 0 : clock.millis() + ms);
         }
-        cluster.change(new NodeCommand.SetDuty(name, before, after));
-        ClusterImage changed = cluster.readyImage();
-        return cluster.reports(changed).node(require(changed, name));
+        leader.change(new NodeCommand.SetDuty(name, before, after));
+        ClusterImage changed = leader.readyImage();
+        return leader.reports(changed).node(require(changed, name));
     }
 
     void remove(String name) throws InterruptedException {
-        cluster.awaitObserved();
-        ClusterImage image = cluster.readyImage();
+        leader.awaitObserved();
+        ClusterImage image = leader.readyImage();
         Set<UUID> dirs =
                 require(image, name).dataDirs().stream()
                         .map(DataDir::id)
@@ -254,7 +256,7 @@ final class NodeAdmin {
                             "node '" + name + "' still deletes " + kept + " replicas")
                     .withRemedy("mirach node remove " + name + ", in a moment");
         }
-        cluster.change(new NodeCommand.RemoveNode(name));
+        leader.change(new NodeCommand.RemoveNode(name));
     }
 
     /** What a group was before it was recovered with loss is nobody else's to delete. */
@@ -295,8 +297,8 @@ final class NodeAdmin {
     // ---- what is safe ----
 
     LossView loss(String name) throws InterruptedException {
-        cluster.awaitObserved();
-        ClusterImage image = cluster.readyImage();
+        leader.awaitObserved();
+        ClusterImage image = leader.readyImage();
         require(image, name);
         List<Survival.Group> groups = Survival.without(image, outlook.sight(image), name);
         List<LossView.Group> views =
@@ -318,6 +320,6 @@ final class NodeAdmin {
     }
 
     AdviceView advice() throws InterruptedException {
-        return Advice.of(cluster.status(), cluster.readyImage(), outlook);
+        return Advice.of(statusAdmin.status(), leader.readyImage(), outlook);
     }
 }

@@ -10,14 +10,14 @@ import java.util.TreeSet;
 
 /** The admin API's part about projects, on the meta leader. Blocks. Thread-safe. */
 final class ProjectAdmin {
-    private final ClusterAdmin cluster;
+    private final MetaLeader leader;
 
-    ProjectAdmin(ClusterAdmin cluster) {
-        this.cluster = cluster;
+    ProjectAdmin(MetaLeader leader) {
+        this.leader = leader;
     }
 
     List<ProjectView> all() {
-        ClusterImage image = cluster.readyImage();
+        ClusterImage image = leader.readyImage();
         TreeSet<String> names = new TreeSet<>(image.projects().keySet());
         names.add(VolumeLabels.DEFAULT_PROJECT);
         return names.stream().map(name -> view(image, name)).toList();
@@ -28,13 +28,13 @@ final class ProjectAdmin {
     }
 
     ProjectView set(String name, Project.QuotaChange change) {
-        cluster.readyImage();
-        cluster.change(new VolumeCommand.SetProject(name, change));
-        return view(cluster.readyImage(), name);
+        leader.readyImage();
+        leader.change(new VolumeCommand.SetProject(name, change));
+        return view(leader.readyImage(), name);
     }
 
     void remove(String name) {
-        cluster.readyImage();
-        cluster.change(new VolumeCommand.RemoveProject(name));
+        leader.readyImage();
+        leader.change(new VolumeCommand.RemoveProject(name));
     }
 }

@@ -38,13 +38,13 @@ final class RecoveryAdmin {
     private static final Logger LOG = LoggerFactory.getLogger(RecoveryAdmin.class);
     private static final long UNKNOWN = -1;
 
-    private final ClusterAdmin cluster;
+    private final MetaLeader leader;
     private final NodeObservations seen;
     private final Clock clock;
     private final Supplier<UUID> ids;
 
-    RecoveryAdmin(ClusterAdmin cluster, NodeObservations seen, Clock clock, Supplier<UUID> ids) {
-        this.cluster = cluster;
+    RecoveryAdmin(MetaLeader leader, NodeObservations seen, Clock clock, Supplier<UUID> ids) {
+        this.leader = leader;
         this.seen = seen;
         this.clock = clock;
         this.ids = ids;
@@ -98,10 +98,10 @@ final class RecoveryAdmin {
                             "a group that begins anew, empty, goes on from no replica")
                     .withRemedy("mirach pg recover pg" + pg + " --dry-run");
         }
-        cluster.awaitObserved();
-        ClusterImage image = cluster.readyImage();
-        RecoveryView view = view(image, cluster.requireGroup(pg), from);
-        return empty ? emptied(image, cluster.requireGroup(pg), view) : view;
+        leader.awaitObserved();
+        ClusterImage image = leader.readyImage();
+        RecoveryView view = view(image, leader.requireGroup(pg), from);
+        return empty ? emptied(image, leader.requireGroup(pg), view) : view;
     }
 
     /** The same, if nothing is left to go on from. */
@@ -174,16 +174,16 @@ final class RecoveryAdmin {
         if (request.empty()) {
             Replica place =
                     FreshStart.place(
-                                    cluster.readyImage(),
-                                    cluster.requireGroup(pg),
+                                    leader.readyImage(),
+                                    leader.requireGroup(pg),
                                     seen,
                                     clock.millis())
                             .orElseThrow();
-            FreshStart.claims(cluster.requireGroup(pg), place).forEach(cluster::change);
+            FreshStart.claims(leader.requireGroup(pg), place).forEach(leader::change);
             return recover(pg, before, place, FreshStart.APPLIED_NOTHING);
         }
         Left survivor =
-                left(cluster.readyImage(), cluster.requireGroup(pg)).stream()
+                left(leader.readyImage(), leader.requireGroup(pg)).stream()
                         .filter(l -> l.replica().node().equals(before.survivor().orElseThrow()))
                         .filter(Left::isUsable)
                         .max(Comparator.comparingLong(Left::applied))
@@ -192,14 +192,14 @@ final class RecoveryAdmin {
     }
 
     private RecoveryView recover(int pg, RecoveryView before, Replica survivor, long applied) {
-        PlacementGroup group = cluster.requireGroup(pg);
+        PlacementGroup group = leader.requireGroup(pg);
         if (group.state() == PlacementGroup.State.CREATING) {
             // Some of its nodes will never create it. Only what was created can be recovered, in
             // all releases: they must make the same of the log.
-            cluster.change(new GroupCommand.ActivateGroup(group.id()));
+            leader.change(new GroupCommand.ActivateGroup(group.id()));
         }
         UUID raftGroupId = ids.get();
-        cluster.change(
+        leader.change(
                 new GroupCommand.RecoverGroup(
                         group.id(),
                         group.raftGroupId(),
@@ -217,7 +217,7 @@ final class RecoveryAdmin {
                 group.raftGroupId(),
                 before);
         ClusterImage image =
-                cluster.settled(
+                leader.settled(
                         current ->
                                 Optional.ofNullable(current.placementGroups().get(group.id()))
                                         .filter(g -> g.raftGroupId().equals(raftGroupId))
@@ -237,14 +237,14 @@ final class RecoveryAdmin {
     }
 
     void discard(int pg) {
-        cluster.readyImage();
-        PlacementGroup group = cluster.requireGroup(pg);
+        leader.readyImage();
+        PlacementGroup group = leader.requireGroup(pg);
         if (group.recovery().isEmpty()) {
             throw new MirachException(
                             ErrorCode.CONFLICT, "pg" + pg + " was never recovered with loss")
                     .withRemedy("mirach pg ls");
         }
-        cluster.change(new GroupCommand.DiscardReplaced(group.id(), group.raftGroupId()));
+        leader.change(new GroupCommand.DiscardReplaced(group.id(), group.raftGroupId()));
         LOG.warn(
                 "What {} was before its recovery is deleted by an administrator's order",
                 group.id());

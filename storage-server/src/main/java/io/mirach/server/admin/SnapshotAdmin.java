@@ -44,18 +44,18 @@ final class SnapshotAdmin {
     // A placement group that answers at all seals within less.
     private static final long LATE_AFTER_MS = 2_000;
 
-    private final ClusterAdmin cluster;
+    private final MetaLeader leader;
     private final ChangedBlocks changedBlocks;
     private final Clock clock;
 
-    SnapshotAdmin(ClusterAdmin cluster, ChangedBlocks changedBlocks, Clock clock) {
-        this.cluster = cluster;
+    SnapshotAdmin(MetaLeader leader, ChangedBlocks changedBlocks, Clock clock) {
+        this.leader = leader;
         this.changedBlocks = changedBlocks;
         this.clock = clock;
     }
 
     List<SnapshotView> all() {
-        ClusterImage image = cluster.readyImage();
+        ClusterImage image = leader.readyImage();
         return image.volumes().values().stream()
                 .filter(Volume::exists)
                 .sorted(Comparator.comparing(Volume::name))
@@ -64,12 +64,12 @@ final class SnapshotAdmin {
     }
 
     List<SnapshotView> of(String volume) {
-        ClusterImage image = cluster.readyImage();
+        ClusterImage image = leader.readyImage();
         return views(image, ClusterService.requireVolume(image, volume)).toList();
     }
 
     SnapshotView one(SnapshotName name) {
-        ClusterImage image = cluster.readyImage();
+        ClusterImage image = leader.readyImage();
         Volume volume = ClusterService.requireVolume(image, name.volume());
         return view(image, volume, require(volume, name));
     }
@@ -93,7 +93,7 @@ final class SnapshotAdmin {
     }
 
     private ChangesView changesByMap(SnapshotName from, Optional<String> to, long offsetBytes) {
-        Volume volume = ClusterService.requireVolume(cluster.readyImage(), from.volume());
+        Volume volume = ClusterService.requireVolume(leader.readyImage(), from.volume());
         Snapshot base = requireReady(volume, from);
         Optional<Snapshot> version =
                 to.map(name -> requireReady(volume, new SnapshotName(from.volume(), name)));
@@ -105,7 +105,7 @@ final class SnapshotAdmin {
         long firstBlock = offsetBytes / Block.BYTES;
         BlockRange range = new BlockRange(firstBlock, sizeBytes / Block.BYTES - firstBlock);
         BlockStatusReply found =
-                ClusterAdmin.join(
+                MetaLeader.join(
                         changedBlocks.between(volume, base, version, range, MAX_RANGES),
                         CHANGES_TIMEOUT_MS);
         List<ChangesView.Range> ranges =
@@ -173,23 +173,23 @@ final class SnapshotAdmin {
     }
 
     SnapshotView recordDigest(SnapshotName name, RecordDigestRequest request) {
-        ClusterImage image = cluster.readyImage();
+        ClusterImage image = leader.readyImage();
         Volume volume = ClusterService.requireVolume(image, name.volume());
         Snapshot snapshot = requireReady(volume, name);
-        cluster.change(
+        leader.change(
                 new SnapshotCommand.RecordDigest(volume.id(), snapshot.id(), request.digest()));
         return view(image, volume, snapshot.withDigest(request.digest()));
     }
 
     /** Returns once it can be read; if that takes long, the answer says SEALING. */
     SnapshotView create(String volumeName, CreateSnapshotRequest request) {
-        VolumeId id = ClusterService.requireVolume(cluster.readyImage(), volumeName).id();
+        VolumeId id = ClusterService.requireVolume(leader.readyImage(), volumeName).id();
         long snapshot =
-                cluster.change(
+                leader.change(
                                 new SnapshotCommand.CreateSnapshot(
                                         id, request.name(), clock.millis()))
                         .id();
-        ClusterImage image = cluster.settled(current -> !isBeingTaken(current, id, snapshot));
+        ClusterImage image = leader.settled(current -> !isBeingTaken(current, id, snapshot));
         Volume volume =
                 Optional.ofNullable(image.volumes().get(id))
                         .filter(Volume::exists)
@@ -224,7 +224,7 @@ final class SnapshotAdmin {
      * answers say SEALING.
      */
     List<SnapshotView> createSet(CreateSnapshotSetRequest request) {
-        ClusterImage before = cluster.readyImage();
+        ClusterImage before = leader.readyImage();
         List<SnapshotCommand.NewSnapshot> wanted =
                 request.names().stream()
                         .map(
@@ -235,9 +235,9 @@ final class SnapshotAdmin {
                                                 name.name()))
                         .toList();
         long set =
-                cluster.change(new SnapshotCommand.CreateSnapshotSet(wanted, clock.millis())).id();
+                leader.change(new SnapshotCommand.CreateSnapshotSet(wanted, clock.millis())).id();
         ClusterImage image =
-                cluster.settled(current -> current.volumesOfSetBeingTaken(set).isEmpty());
+                leader.settled(current -> current.volumesOfSetBeingTaken(set).isEmpty());
         List<SnapshotView> taken = new ArrayList<>();
         for (SnapshotCommand.NewSnapshot one : wanted) {
             Optional.ofNullable(image.volumes().get(one.volume()))
@@ -261,7 +261,7 @@ final class SnapshotAdmin {
     /** The volumes that are still not sealed when others have long been. */
     private List<String> late(long set) {
         return unsealed(
-                        cluster.settled(
+                        leader.settled(
                                 current -> unsealed(current, set).findAny().isEmpty(),
                                 LATE_AFTER_MS),
                         set)
@@ -298,17 +298,17 @@ final class SnapshotAdmin {
 
     /** Its name is free once this returns; the space comes back by and by. */
     void delete(SnapshotName name) {
-        Volume volume = ClusterService.requireVolume(cluster.readyImage(), name.volume());
-        cluster.change(
+        Volume volume = ClusterService.requireVolume(leader.readyImage(), name.volume());
+        leader.change(
                 new SnapshotCommand.DeleteSnapshot(
                         volume.id(), require(volume, name).id(), clock.millis()));
     }
 
     SnapshotView protect(SnapshotName name, ProtectSnapshotRequest request) {
-        Volume volume = ClusterService.requireVolume(cluster.readyImage(), name.volume());
+        Volume volume = ClusterService.requireVolume(leader.readyImage(), name.volume());
         Snapshot snapshot = require(volume, name);
         long now = clock.millis();
-        cluster.change(
+        leader.change(
                 new SnapshotCommand.ProtectSnapshot(
                         volume.id(), snapshot.id(), wanted(snapshot, request, now), now));
         return one(name);
@@ -346,9 +346,9 @@ final class SnapshotAdmin {
 
     /** Returns once the placement groups have followed; if that takes long, they will. */
     VolumeView rollBack(SnapshotName name, RollbackRequest request) {
-        Volume volume = ClusterService.requireVolume(cluster.readyImage(), name.volume());
+        Volume volume = ClusterService.requireVolume(leader.readyImage(), name.volume());
         long before =
-                cluster.change(
+                leader.change(
                                 new SnapshotCommand.RollBack(
                                         volume.id(),
                                         require(volume, name).id(),
@@ -356,13 +356,13 @@ final class SnapshotAdmin {
                                         clock.millis()))
                         .id();
         ClusterImage image =
-                cluster.settled(
+                leader.settled(
                         current ->
                                 Optional.ofNullable(current.volumes().get(volume.id()))
                                         .flatMap(Volume::sealing)
                                         .filter(sealing -> sealing.snapshot() == before)
                                         .isEmpty());
-        return cluster.reports(image)
+        return leader.reports(image)
                 .volume(ClusterService.requireVolume(image, name.volume()), Map.of());
     }
 

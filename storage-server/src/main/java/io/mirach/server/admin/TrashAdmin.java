@@ -20,17 +20,19 @@ import java.util.stream.Collectors;
 
 /** The admin API's part about the trash, on the meta leader. Blocks. Thread-safe. */
 final class TrashAdmin {
-    private final ClusterAdmin cluster;
+    private final MetaLeader leader;
+    private final VolumeAdmin volumeAdmin;
 
-    TrashAdmin(ClusterAdmin cluster) {
-        this.cluster = cluster;
+    TrashAdmin(MetaLeader leader, VolumeAdmin volumeAdmin) {
+        this.leader = leader;
+        this.volumeAdmin = volumeAdmin;
     }
 
     /** What was thrown away last comes last. */
     List<TrashedView> all() {
-        ClusterImage image = cluster.readyImage();
+        ClusterImage image = leader.readyImage();
         List<Volume> volumes = in(image);
-        Map<VolumeId, Long> stored = cluster.stored(image, volumes);
+        Map<VolumeId, Long> stored = volumeAdmin.stored(image, volumes);
         return volumes.stream().map(volume -> view(volume, stored.get(volume.id()))).toList();
     }
 
@@ -61,9 +63,9 @@ final class TrashAdmin {
 
     VolumeView restore(String name, RestoreRequest request) {
         VolumeId id = find(name, request.id()).id();
-        cluster.change(new VolumeCommand.RestoreVolume(id, request.as().orElse(name)));
-        ClusterImage image = cluster.readyImage();
-        return cluster.reports(image)
+        leader.change(new VolumeCommand.RestoreVolume(id, request.as().orElse(name)));
+        ClusterImage image = leader.readyImage();
+        return leader.reports(image)
                 .volume(
                         Optional.ofNullable(image.volumes().get(id))
                                 .orElseThrow(() -> notInTrash(name)),
@@ -73,20 +75,20 @@ final class TrashAdmin {
     /** Returns once its blocks are gone, or are sure to go. */
     void purge(String name, Optional<Long> id) {
         Volume volume = find(name, id);
-        cluster.change(new VolumeCommand.PurgeVolume(volume.id(), trashed(volume).atMs()));
-        cluster.settled(image -> !image.volumes().containsKey(volume.id()));
+        leader.change(new VolumeCommand.PurgeVolume(volume.id(), trashed(volume).atMs()));
+        leader.settled(image -> !image.volumes().containsKey(volume.id()));
     }
 
     /** Deletes all that is in it for good. */
     void empty() {
-        for (Volume volume : in(cluster.readyImage())) {
-            cluster.change(new VolumeCommand.PurgeVolume(volume.id(), trashed(volume).atMs()));
+        for (Volume volume : in(leader.readyImage())) {
+            leader.change(new VolumeCommand.PurgeVolume(volume.id(), trashed(volume).atMs()));
         }
     }
 
     private Volume find(String name, Optional<Long> id) {
         List<Volume> named =
-                in(cluster.readyImage()).stream()
+                in(leader.readyImage()).stream()
                         .filter(volume -> volume.name().equals(name))
                         .filter(volume -> id.isEmpty() || id.get() == volume.id().value())
                         .toList();

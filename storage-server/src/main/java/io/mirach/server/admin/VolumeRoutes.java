@@ -30,36 +30,42 @@ final class VolumeRoutes {
     }
 
     private static void volumes(LeaderRoutes routes) {
-        routes.get(Routes.VOLUMES, (admin, request) -> admin.volumes());
-        routes.get(Routes.VOLUME, (admin, request) -> admin.volume(volumeName(request)));
+        routes.get(Routes.VOLUMES, (admin, request) -> admin.volumeAdmin().all());
+        routes.get(Routes.VOLUME, (admin, request) -> admin.volumeAdmin().one(volumeName(request)));
         routes.post(
                 Routes.VOLUMES,
-                (admin, request) -> admin.createVolume(body(request, CreateVolumeRequest.class)));
+                (admin, request) ->
+                        admin.volumeAdmin().create(body(request, CreateVolumeRequest.class)));
         routes.post(
                 Routes.VOLUME_SETTINGS,
                 (admin, request) ->
-                        admin.changeVolume(
-                                volumeName(request), body(request, VolumeSettings.class)));
+                        admin.volumeAdmin()
+                                .change(volumeName(request), body(request, VolumeSettings.class)));
         routes.post(
                 Routes.VOLUME_SCHEDULE,
                 (admin, request) ->
-                        admin.schedule(volumeName(request), body(request, ScheduleRequest.class)));
+                        admin.volumeAdmin()
+                                .schedule(
+                                        volumeName(request), body(request, ScheduleRequest.class)));
         routes.post(
                 Routes.VOLUME_SIZE,
                 (admin, request) ->
-                        admin.resizeVolume(
-                                volumeName(request), body(request, ResizeRequest.class)));
+                        admin.volumeAdmin()
+                                .resize(volumeName(request), body(request, ResizeRequest.class)));
         routes.delete(
                 Routes.VOLUME,
                 (admin, request) ->
-                        admin.deleteVolume(
-                                volumeName(request),
-                                isSet(request, "now"),
-                                isSet(request, "with-snapshots")));
+                        admin.volumeAdmin()
+                                .delete(
+                                        volumeName(request),
+                                        isSet(request, "now"),
+                                        isSet(request, "with-snapshots")));
     }
 
     private static void access(LeaderRoutes routes) {
-        routes.get(Routes.ATTACHMENTS, (admin, request) -> admin.reports().attachments());
+        routes.get(
+                Routes.ATTACHMENTS,
+                (admin, request) -> admin.statusAdmin().reports().attachments());
         routes.post(
                 Routes.VOLUME_EXPORT,
                 (admin, request) ->

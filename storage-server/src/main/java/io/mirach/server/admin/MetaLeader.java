@@ -1,0 +1,160 @@
+package io.mirach.server.admin;
+
+import io.mirach.model.ClusterImage;
+import io.mirach.model.PlacementGroup;
+import io.mirach.model.PlacementGroupId;
+import io.mirach.model.StorageNode;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.FutureFailure;
+import io.mirach.protocol.MirachException;
+import io.mirach.server.cluster.AttachmentTerms;
+import io.mirach.server.cluster.ClusterMap;
+import io.mirach.server.cluster.MetaGroup;
+import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.maintenance.Scrubs;
+import io.mirach.server.metadata.MetaCommand;
+import io.mirach.server.metadata.MetaReply;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
+
+/**
+ * The meta leader as the parts of the admin API use it: they read its map, log changes and wait for
+ * their effects. Blocks: called on the HTTP server's threads only. Thread-safe.
+ */
+final class MetaLeader {
+    // Below what the CLI waits for a change, so that the reason reaches the user.
+    static final long CHANGE_TIMEOUT_MS = 80_000;
+    private static final long SETTLE_TIMEOUT_MS = 60_000;
+    private static final long READY_TIMEOUT_MS = 5_000;
+    private static final long POLL_HEARTBEATS_MS = 100;
+    static final long SURVEY_TIMEOUT_MS = 10_000;
+
+    private final ClusterMap map;
+    private final MetaGroup meta;
+    private final NodeObservations observations;
+    private final AttachmentTerms terms;
+    private final Scrubs scrubs;
+    private final Clock clock;
+
+    MetaLeader(
+            ClusterMap map,
+            MetaGroup meta,
+            NodeObservations observations,
+            AttachmentTerms terms,
+            Scrubs scrubs,
+            Clock clock) {
+        this.map = map;
+        this.meta = meta;
+        this.observations = observations;
+        this.terms = terms;
+        this.scrubs = scrubs;
+        this.clock = clock;
+    }
+
+    boolean isThisNode() {
+        return meta.leads();
+    }
+
+    Optional<String> name(ClusterImage image) {
+        return meta.leader().flatMap(image::nodeOfDataDir).map(StorageNode::name);
+    }
+
+    /** The map as this node knows it, whether it leads or not. */
+    ClusterImage image() {
+        return map.image();
+    }
+
+    /** The newest map, on the leader only. */
+    ClusterImage readyImage() {
+        awaitReady();
+        return map.image();
+    }
+
+    void awaitReady() {
+        join(meta.ready(), READY_TIMEOUT_MS);
+        if (map.image().version() == 0) {
+            throw new MirachException(
+                            ErrorCode.NOT_INITIALISED, "the cluster is still being formed")
+                    .withRemedy("repeat 'mirach cluster init' if it was interrupted");
+        }
+    }
+
+    /** A new leader has heard nobody yet; it would call every node down. */
+    void awaitObserved() throws InterruptedException {
+        while (meta.leads() && !observations.complete(map.image())) {
+            observations.awaitNews(POLL_HEARTBEATS_MS);
+        }
+    }
+
+    ClusterReports reports(ClusterImage image) {
+        return new ClusterReports(image, observations, terms, scrubs::progress, clock.millis());
+    }
+
+    PlacementGroup requireGroup(int pg) {
+        if (pg == 0) {
+            throw new MirachException(
+                            ErrorCode.INVALID_ARGUMENT,
+                            "this is for placement groups; the meta group holds no blocks")
+                    .withRemedy("name a placement group of 'mirach pg ls', e.g. pg1");
+        }
+        return Optional.ofNullable(map.image().placementGroups().get(new PlacementGroupId(pg)))
+                .orElseThrow(
+                        () ->
+                                new MirachException(
+                                                ErrorCode.NO_SUCH_PLACEMENT_GROUP,
+                                                "there is no pg" + pg)
+                                        .withRemedy("mirach pg ls"));
+    }
+
+    MetaReply change(MetaCommand command) {
+        return join(meta.propose(command), CHANGE_TIMEOUT_MS).orThrow();
+    }
+
+    /** The same, also if another node leads by now. */
+    MetaReply changeAnywhere(MetaCommand command) {
+        return join(meta.change(command, Duration.ofMillis(SETTLE_TIMEOUT_MS)), CHANGE_TIMEOUT_MS)
+                .orThrow();
+    }
+
+    /** The first map of which it holds, or the newest one after a while. */
+    ClusterImage settled(Predicate<ClusterImage> holds) {
+        return settled(holds, SETTLE_TIMEOUT_MS);
+    }
+
+    ClusterImage settled(Predicate<ClusterImage> holds, long timeoutMs) {
+        try {
+            return join(map.await(holds, timeoutMs), CHANGE_TIMEOUT_MS);
+        } catch (MirachException e) {
+            if (e.code() == ErrorCode.TIMEOUT) {
+                return map.image();
+            }
+            throw e;
+        }
+    }
+
+    static <T> T join(CompletableFuture<T> future, long timeoutMs) {
+        try {
+            return future.get(timeoutMs, TimeUnit.MILLISECONDS);
+        } catch (TimeoutException e) {
+            throw new MirachException(
+                    ErrorCode.UNKNOWN_OUTCOME,
+                    "no outcome within " + timeoutMs / 1000 + " s; it may yet take effect",
+                    e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new MirachException(ErrorCode.SHUTTING_DOWN, "this node is stopping", e);
+        } catch (ExecutionException e) {
+            Throwable cause = FutureFailure.cause(e);
+            if (cause instanceof MirachException known) {
+                throw known;
+            }
+            throw new IllegalStateException(cause);
+        }
+    }
+}

@@ -1,0 +1,107 @@
+package io.mirach.server.admin;
+
+import io.mirach.admin.ClusterView;
+import io.mirach.admin.NodeSummary;
+import io.mirach.admin.SpaceView;
+import io.mirach.admin.StatusView;
+import io.mirach.model.ClusterImage;
+import io.mirach.model.Replica;
+import io.mirach.model.StorageNode;
+import io.mirach.server.cluster.HeartbeatReply;
+import io.mirach.server.cluster.NodeHeartbeat;
+import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.cluster.StoredBytesSurvey;
+import java.time.Clock;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Supplier;
+
+/**
+ * The admin API's part about the state of the whole cluster. Everything but {@link #cluster} is for
+ * the meta leader. Blocks. Thread-safe.
+ */
+final class StatusAdmin {
+    private final MetaLeader leader;
+    private final NodeObservations observations;
+    private final StoredBytesSurvey survey;
+    private final Supplier<Optional<HeartbeatReply>> lastAnswer;
+    private final Clock clock;
+
+    /**
+     * @param lastAnswer what the meta leader last said to this node
+     */
+    StatusAdmin(
+            MetaLeader leader,
+            NodeObservations observations,
+            StoredBytesSurvey survey,
+            Supplier<Optional<HeartbeatReply>> lastAnswer,
+            Clock clock) {
+        this.leader = leader;
+        this.observations = observations;
+        this.survey = survey;
+        this.lastAnswer = lastAnswer;
+        this.clock = clock;
+    }
+
+    /** The cluster as this node knows it. */
+    ClusterView cluster() {
+        ClusterImage image = leader.image();
+        Map<String, Long> seen = lastAnswer.get().map(HeartbeatReply::lastSeenMs).orElse(Map.of());
+        List<NodeSummary> nodes =
+                image.nodes().values().stream()
+                        .sorted(Comparator.comparing(StorageNode::name))
+                        .map(node -> summary(image, node, seen.get(node.name())))
+                        .toList();
+        return new ClusterView(
+                Optional.of(image.clusterId()),
+                true,
+                leader.name(image),
+                image.version(),
+                image.metaReplicas().replicas().stream().map(Replica::node).sorted().toList(),
+                nodes);
+    }
+
+    private NodeSummary summary(ClusterImage image, StorageNode node, Long lastSeenMs) {
+        return ClusterReports.summary(
+                image,
+                node,
+                lastSeenMs != null && lastSeenMs <= NodeObservations.NODE_DOWN_MS,
+                lastSeenMs == null ? OptionalLong.empty() : OptionalLong.of(lastSeenMs),
+                clock.millis());
+    }
+
+    ClusterReports reports() {
+        return leader.reports(leader.readyImage());
+    }
+
+    /** As {@link #reports}, once the nodes have been heard by this leader. */
+    ClusterReports observedReports() throws InterruptedException {
+        leader.awaitObserved();
+        return reports();
+    }
+
+    StatusView status() throws InterruptedException {
+        leader.awaitObserved();
+        ClusterImage image = leader.readyImage();
+        return HealthReport.of(image, leader.reports(image), leader.name(image));
+    }
+
+    SpaceView space() throws InterruptedException {
+        leader.awaitObserved();
+        ClusterImage image = leader.readyImage();
+        List<NodeHeartbeat.DirUsage> dirs =
+                image.nodes().keySet().stream()
+                        .flatMap(node -> observations.of(node).stream())
+                        .flatMap(heartbeat -> heartbeat.dirs().stream())
+                        .toList();
+        return SpaceLedger.of(
+                image,
+                MetaLeader.join(
+                        survey.ask(image, image.placementGroups().keySet()),
+                        MetaLeader.SURVEY_TIMEOUT_MS),
+                dirs);
+    }
+}
