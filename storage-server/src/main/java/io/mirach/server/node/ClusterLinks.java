@@ -1,0 +1,55 @@
+package io.mirach.server.node;
+
+import io.mirach.client.routing.ClusterRouting;
+import io.mirach.client.routing.RoutingConfig;
+import io.mirach.client.transport.EventLoops;
+import io.mirach.client.transport.NodeConnections;
+import io.mirach.client.transport.TransportConfig;
+import io.mirach.model.StorageNode;
+import io.mirach.server.cluster.ClusterMap;
+import io.mirach.server.cluster.NodeAddresses;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * How a node finds and reaches the others. Thread-safe.
+ *
+ * @param leaseConnections for read leases alone
+ */
+record ClusterLinks(
+        UUID clusterId,
+        ClusterMap map,
+        NodeAddresses addresses,
+        NodeConnections connections,
+        NodeConnections leaseConnections,
+        ClusterRouting routing)
+        implements AutoCloseable {
+    /**
+     * @param loops must outlive the links
+     */
+    static ClusterLinks open(UUID clusterId, StorageNode self, ClusterMap map, EventLoops loops) {
+        NodeAddresses addresses = new NodeAddresses(map::image);
+        addresses.told(self);
+        NodeConnections connections = connect(clusterId, self, loops);
+        ClusterRouting routing =
+                new ClusterRouting(
+                        addresses::image, connections, loops.next(), RoutingConfig.DEFAULT);
+        return new ClusterLinks(
+                clusterId, map, addresses, connections, connect(clusterId, self, loops), routing);
+    }
+
+    private static NodeConnections connect(UUID clusterId, StorageNode self, EventLoops loops) {
+        return new NodeConnections(
+                loops, TransportConfig.DEFAULT, self.name(), () -> Optional.of(clusterId));
+    }
+
+    Optional<String> addressOfDataDir(UUID dataDir) {
+        return addresses.image().nodeOfDataDir(dataDir).map(StorageNode::nativeAddress);
+    }
+
+    @Override
+    public void close() {
+        connections.close();
+        leaseConnections.close();
+    }
+}

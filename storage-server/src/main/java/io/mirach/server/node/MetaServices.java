@@ -1,0 +1,143 @@
+package io.mirach.server.node;
+
+import io.mirach.model.ClusterImage;
+import io.mirach.model.StorageNode;
+import io.mirach.protocol.Opcode;
+import io.mirach.raft.RoleChange;
+import io.mirach.server.admin.ClusterAdmin;
+import io.mirach.server.cluster.AttachmentTerms;
+import io.mirach.server.cluster.ChangedBlocks;
+import io.mirach.server.cluster.ClusterService;
+import io.mirach.server.cluster.GroupOrders;
+import io.mirach.server.cluster.HeartbeatReply;
+import io.mirach.server.cluster.MetaGroup;
+import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.cluster.SealTerms;
+import io.mirach.server.cluster.StoredBytesSurvey;
+import io.mirach.server.maintenance.Certification;
+import io.mirach.server.maintenance.MissedDeletions;
+import io.mirach.server.maintenance.Scrubs;
+import io.mirach.server.maintenance.Verification;
+import io.mirach.server.metadata.MetadataStateMachine;
+import io.mirach.server.reconcile.GroupSteps;
+import io.mirach.server.reconcile.Reconciler;
+import io.mirach.server.reconcile.VolumeSteps;
+import io.mirach.server.transport.RequestHandler;
+import java.time.Clock;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * What a node needs to lead the meta group: observations of the others, plans, the reconciler and
+ * the answers to orders. Every node has them ready. Wiring only. Thread-safe.
+ */
+final class MetaServices implements MetadataStateMachine.Listener {
+    private final ClusterLinks links;
+    private final MetaGroup meta;
+    private final NodeObservations observations;
+    private final AttachmentTerms terms;
+    private final Verification verification;
+    private final Scrubs scrubs;
+    private final StoredBytesSurvey survey;
+    private final ClusterService service;
+    private final MetaLeadership leadership;
+    private final Reconciler reconciler;
+
+    MetaServices(
+            NodeConfig config,
+            StorageNode self,
+            ClusterLinks links,
+            MetaGroup meta,
+            MemberThreads threads) {
+        this.links = links;
+        this.meta = meta;
+        this.observations = new NodeObservations(System::nanoTime);
+        this.terms = new AttachmentTerms(config.attachmentTerm(), System::nanoTime);
+        GroupOrders groupOrders = new GroupOrders(links.routing());
+        this.verification =
+                new Verification(
+                        links.map()::image,
+                        links.connections()::request,
+                        observations,
+                        groupOrders,
+                        threads.reconcile);
+        Certification certification = new Certification(verification::compare, observations);
+        this.scrubs =
+                new Scrubs(
+                        verification::scrub,
+                        observations,
+                        meta::propose,
+                        config.replication().scrubEvery(),
+                        System::nanoTime);
+        this.survey = new StoredBytesSurvey(links.connections()::request, observations);
+        MissedDeletions missedDeletions =
+                new MissedDeletions(
+                        links.map()::image,
+                        meta::ready,
+                        survey::ask,
+                        groupOrders::log,
+                        System::nanoTime);
+        this.leadership =
+                new MetaLeadership(
+                        observations,
+                        terms,
+                        certification,
+                        scrubs,
+                        missedDeletions,
+                        new SealTerms(System::nanoTime),
+                        config,
+                        Clock.systemUTC());
+        VolumeSteps volumeSteps = new VolumeSteps(links.map()::image, meta, links.routing(), terms);
+        GroupSteps groupSteps =
+                new GroupSteps(
+                        links.map()::image, meta, links.connections(), observations, certification);
+        this.reconciler =
+                new Reconciler(
+                        meta::ready,
+                        () -> leadership.plan(links.map().image()),
+                        step -> step.takenBy(volumeSteps, groupSteps),
+                        threads.reconcile);
+        this.service =
+                new ClusterService(self, links.map(), meta, observations, terms, Clock.systemUTC());
+    }
+
+    /**
+     * @param lastAnswer what the meta leader last said to this node
+     */
+    ClusterAdmin admin(Supplier<Optional<HeartbeatReply>> lastAnswer) {
+        return new ClusterAdmin(
+                links.map(),
+                meta,
+                observations,
+                terms,
+                service,
+                survey,
+                new ChangedBlocks(links.routing()),
+                verification,
+                scrubs,
+                leadership,
+                lastAnswer,
+                Clock.systemUTC());
+    }
+
+    Map<Opcode, RequestHandler> handlers() {
+        return service.handlers();
+    }
+
+    Reconciler reconciler() {
+        return reconciler;
+    }
+
+    @Override
+    public void applied(ClusterImage image) {
+        links.map().publish(image);
+    }
+
+    @Override
+    public void roleChanged(RoleChange change) {
+        if (leadership.roleChanged(change)) {
+            reconciler.wake();
+        }
+    }
+}

@@ -1,0 +1,175 @@
+package io.mirach.server.node;
+
+import io.mirach.protocol.Opcode;
+import io.mirach.raft.RaftHost;
+import io.mirach.raft.ReadLease;
+import io.mirach.server.chunk.ChunkService;
+import io.mirach.server.chunk.LayerReaper;
+import io.mirach.server.chunk.PeerRoom;
+import io.mirach.server.cluster.PendingSeals;
+import io.mirach.server.maintenance.BackfillSource;
+import io.mirach.server.maintenance.Backfills;
+import io.mirach.server.maintenance.Digests;
+import io.mirach.server.maintenance.Repairs;
+import io.mirach.server.metadata.MetadataStateMachine;
+import io.mirach.server.store.StoreMemory;
+import io.mirach.server.store.space.Room;
+import io.mirach.server.telemetry.NodeMetrics;
+import io.mirach.server.transport.LeaseChannel;
+import io.mirach.server.transport.RequestHandler;
+import io.netty.buffer.ByteBufAllocator;
+import java.io.IOException;
+import java.util.Deque;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.UUID;
+
+/**
+ * A node's replicas, and what serves, repairs and copies their blocks. Wiring only. Thread-safe.
+ */
+final class ReplicaServices {
+    private final NodeConfig config;
+    private final ClusterLinks links;
+    private final MemberThreads threads;
+    private final NodeMetrics metrics;
+    private final PeerRoom peerRoom = new PeerRoom(System::nanoTime);
+    private final ChunkService chunks;
+    private final Repairs repairs;
+    private final Backfills backfills;
+    private final Digests digests;
+    // Its state machines call back while it opens.
+    private volatile Optional<HostedGroups> groups = Optional.empty();
+
+    ReplicaServices(
+            NodeConfig config, ClusterLinks links, MemberThreads threads, NodeMetrics metrics) {
+        this.config = config;
+        this.links = links;
+        this.threads = threads;
+        this.metrics = metrics;
+        this.repairs =
+                new Repairs(
+                        group -> groups.flatMap(hosted -> hosted.find(group)),
+                        links.connections()::request,
+                        links::addressOfDataDir,
+                        ByteBufAllocator.DEFAULT);
+        this.chunks =
+                new ChunkService(
+                        config.chunks(),
+                        peerRoom,
+                        new PendingSeals(links.map()),
+                        repairs,
+                        ByteBufAllocator.DEFAULT);
+        this.backfills =
+                new Backfills(
+                        links.connections(),
+                        links::addressOfDataDir,
+                        config.replication().backfillBytesPerSecond(),
+                        ByteBufAllocator.DEFAULT);
+        this.digests =
+                new Digests(
+                        this::appliedIndex,
+                        repairs,
+                        new Digests.Pace(
+                                config.replication().scrubBytesPerSecond(),
+                                config.replication().backfillBytesPerSecond()),
+                        ByteBufAllocator.DEFAULT);
+    }
+
+    /**
+     * Opens the replicas in the data dirs; once. Blocks.
+     *
+     * @param opened gets what has to be closed, the newest first
+     */
+    HostedGroups open(
+            NodeIdentity identity,
+            StoreMemory memory,
+            MetadataStateMachine.Listener metaListener,
+            RaftHost.FailureListener failureListener,
+            Deque<Runnable> opened)
+            throws IOException {
+        LayerReaper reaper = new LayerReaper(chunks, config.replication().mergeBytesPerSecond());
+        HostedGroups hosted =
+                HostedGroups.start(
+                        identity.dirs(),
+                        new HostedDir.Surroundings(
+                                config,
+                                memory,
+                                metaListener,
+                                repairs,
+                                leaseChannel(),
+                                failureListener,
+                                backfills,
+                                digests,
+                                metrics::stages),
+                        chunks,
+                        reaper,
+                        threads.node);
+        opened.push(hosted::close);
+        opened.push(repairs::close);
+        opened.push(backfills::close);
+        opened.push(digests::close);
+        opened.push(chunks::close);
+        opened.push(reaper::close);
+        reaper.start();
+        this.groups = Optional.of(hosted);
+        return hosted;
+    }
+
+    /** Empty until {@link #open} has returned. */
+    Optional<HostedGroups> groups() {
+        return groups;
+    }
+
+    Backfills backfills() {
+        return backfills;
+    }
+
+    /** Starts what answers requests to the open replicas; once. */
+    Map<Opcode, RequestHandler> startHandlers() {
+        HostedGroups hosted = groups.orElseThrow();
+        Map<Opcode, RequestHandler> handlers = new EnumMap<>(Opcode.class);
+        handlers.putAll(chunks.handlers(metrics.volumes(links.map())));
+        handlers.putAll(new NodeAgent(hosted).handlers());
+        handlers.putAll(
+                new StoredCounts(hosted::machine, threads.count, System::nanoTime).handlers());
+        BackfillSource source =
+                new BackfillSource(
+                        hosted::find,
+                        repairs,
+                        threads.backfill,
+                        System::nanoTime,
+                        ByteBufAllocator.DEFAULT);
+        source.start();
+        handlers.putAll(source.handlers());
+        handlers.putAll(digests.handlers());
+        handlers.putAll(repairs.handlers());
+        return handlers;
+    }
+
+    RequestHandler leaseHandler() {
+        HostedGroups hosted = groups.orElseThrow();
+        return LeaseChannel.handler(
+                this::readLease,
+                dataDir -> hosted.room(dataDir) == Room.LOW,
+                ByteBufAllocator.DEFAULT);
+    }
+
+    private LeaseChannel leaseChannel() {
+        return new LeaseChannel(
+                links.leaseConnections(),
+                links::addressOfDataDir,
+                peerRoom,
+                ByteBufAllocator.DEFAULT);
+    }
+
+    private OptionalLong appliedIndex(UUID dataDir, UUID raftGroupId) {
+        return groups.map(hosted -> hosted.appliedIndex(dataDir, raftGroupId))
+                .orElseGet(OptionalLong::empty);
+    }
+
+    private Optional<ReadLease> readLease(UUID dataDir) {
+        return groups.flatMap(hosted -> hosted.readLease(dataDir));
+    }
+}
