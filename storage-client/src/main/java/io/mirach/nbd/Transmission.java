@@ -4,7 +4,6 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundBuffer;
 import java.util.List;
@@ -14,49 +13,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The transmission phase: reads requests, hands them to the volume and answers them in the order in
- * which they complete. A request is in flight until its reply has left for the socket. While as
- * many are in flight as are allowed, or memory for the next is not granted, nothing more is read:
- * so a client that does not read its replies stops only itself.
+ * The transmission phase: hands the requests of a {@link RequestReader} to the volume and answers
+ * them in the order in which they complete. A request is in flight until its reply has left for the
+ * socket. While as many are in flight as are allowed, or memory for the next is not granted,
+ * nothing more is read: so a client that does not read its replies stops only itself.
  *
  * <p>The volume is given back as soon as no request can come any more and the volume has answered
  * all that came, also while the client has yet to take its replies.
  */
 // Confined to the session's event loop.
-final class Transmission implements Phase {
-    private static final ByteBuf EMPTY = Unpooled.EMPTY_BUFFER;
+final class Transmission implements Phase, RequestReader.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(Transmission.class);
-
-    private enum State {
-        HEADER,
-        /** A request waits for memory. */
-        MEMORY,
-        PAYLOAD,
-        /** A refused WRITE's payload passes. */
-        SKIP,
-        /** The client said goodbye, or we hung up: nothing more is read. */
-        OVER
-    }
 
     private final NbdSession session;
     private final ChannelHandlerContext ctx;
     private final NbdExport export;
-    private final HeaderStyle style;
-    private final RequestRules rules;
     private final VolumeRequests volume;
     private final ReplyWriter writer;
     private final SessionMemory memory;
-    private final PayloadCollector payload;
+    private final RequestReader reader;
     private final FinishedRequests finished = new FinishedRequests();
-    private final ByteBuf header = Unpooled.buffer(HeaderStyle.EXTENDED.requestBytes());
 
-    private State state = State.HEADER;
-    private Request current;
-    private NbdErrno refusal;
-    private String refusalMessage;
-    private long skipBytes;
-
-    /** Read, and not yet answered in full. */
+    /** Read in full, and not yet answered in full. */
     private int inFlight;
 
     /** Of these, the ones that the volume has yet to answer. */
@@ -80,8 +58,7 @@ final class Transmission implements Phase {
         this.session = session;
         this.ctx = ctx;
         this.export = export;
-        this.style = style;
-        this.rules = new RequestRules(export.volume(), style, !contexts.isEmpty());
+        RequestRules rules = new RequestRules(export.volume(), style, !contexts.isEmpty());
         this.volume = new VolumeRequests(export.volume(), style, contexts, ctx.alloc());
         this.writer = new ReplyWriter(ctx, style, this::repliesSent);
         this.memory =
@@ -89,8 +66,9 @@ final class Transmission implements Phase {
                         session.limits(),
                         session.budget(),
                         contexts.size(),
-                        () -> ctx.executor().execute(this::memoryGranted));
-        this.payload = new PayloadCollector(ctx.alloc());
+                        () -> ctx.executor().execute(this::retryMemory));
+        this.reader =
+                new RequestReader(style, rules, memory, new PayloadCollector(ctx.alloc()), this);
         export.enter(ctx.channel().eventLoop(), this::hasClientEnded);
         export.ended().thenAccept(reason -> ctx.executor().execute(() -> end(reason)));
         export.hungUp().thenAccept(why -> ctx.executor().execute(() -> hangUp(why)));
@@ -98,133 +76,55 @@ final class Transmission implements Phase {
 
     /** Whether nothing comes any more but what was sent before. */
     private boolean hasClientEnded() {
-        return state == State.OVER || session.isInputEnding();
+        return reader.isStopped() || session.isInputEnding();
     }
 
     @Override
     public boolean consume(ByteBuf in) {
-        while (in.isReadable()) {
-            switch (state) {
-                case HEADER -> {
-                    if (inFlight >= session.limits().maxInFlightRequests()) {
-                        return false;
-                    }
-                    readHeader(in);
-                }
-                case MEMORY -> {
-                    return false;
-                }
-                case PAYLOAD -> {
-                    payload.take(in);
-                    lastProgressNanos = System.nanoTime();
-                    if (payload.isComplete()) {
-                        state = State.HEADER;
-                        dispatch(takeCurrent());
-                    }
-                }
-                case SKIP -> {
-                    int step = (int) Math.min(skipBytes, in.readableBytes());
-                    in.skipBytes(step);
-                    skipBytes -= step;
-                    if (skipBytes == 0) {
-                        state = State.HEADER;
-                        refuse(takeCurrent());
-                    }
-                }
-                case OVER -> in.skipBytes(in.readableBytes());
-            }
-        }
-        return state != State.MEMORY;
+        return reader.consume(in);
     }
 
-    private void readHeader(ByteBuf in) {
-        int headerBytes = style.requestBytes();
-        if (!header.isReadable() && in.readableBytes() >= headerBytes) {
-            onHeader(in);
-            return;
-        }
-        in.readBytes(header, Math.min(headerBytes - header.readableBytes(), in.readableBytes()));
-        if (header.readableBytes() == headerBytes) {
-            onHeader(header);
-            header.clear();
-        }
+    @Override
+    public boolean isFull() {
+        return inFlight + (reader.hasIncomplete() ? 1 : 0)
+                >= session.limits().maxInFlightRequests();
     }
 
-    private void onHeader(ByteBuf in) {
-        int magic = in.readInt();
-        Request request = style.readRequest(in);
-        if (magic != style.requestMagic()) {
-            // Out of step: whatever follows could be taken for requests.
-            hangUpOn("bad request magic " + Integer.toHexString(magic));
-            return;
-        }
-        if (style == HeaderStyle.EXTENDED && request.hasPayload && !request.hasOrdinaryPayload()) {
-            // It could be longer than any client lives.
-            hangUpOn("a payload of " + Long.toUnsignedString(request.lengthBytes) + " bytes");
-            return;
-        }
-        if (request.type == NbdProtocol.CMD_DISC) {
-            goodbye();
-            return;
-        }
-        inFlight++;
-        current = request;
-        refusal = ending ? NbdErrno.ESHUTDOWN : rules.check(request);
-        if (refusal != NbdErrno.OK) {
-            refusalMessage = ending ? "the export is closing" : rules.explain(request, refusal);
-            skipBytes = request.hasPayload ? request.lengthBytes : 0;
-            if (skipBytes > 0) {
-                state = State.SKIP;
-            } else {
-                refuse(takeCurrent());
-            }
-        } else if (memory.reserve(request)) {
-            admit();
-        } else {
-            state = State.MEMORY;
-        }
+    @Override
+    public void onProgress() {
+        lastProgressNanos = System.nanoTime();
     }
 
-    private void hangUpOn(String error) {
+    @Override
+    public void onGoodbye() {
+        goodbye();
+    }
+
+    @Override
+    public void onBroken(String error) {
         LOG.warn("closing {}: {}", ctx.channel(), error);
-        state = State.OVER;
         ctx.close();
     }
 
-    /** Memory for the current request is held: take its payload, or pass it on. */
-    private void admit() {
-        lastProgressNanos = System.nanoTime();
-        if (current.hasPayload && current.lengthBytes > 0) {
-            payload.expect((int) current.lengthBytes);
-            state = State.PAYLOAD;
-        } else {
-            state = State.HEADER;
-            dispatch(takeCurrent());
-        }
-    }
-
-    private void memoryGranted() {
-        if (state == State.MEMORY && memory.takeGrant(current)) {
-            admit();
+    private void retryMemory() {
+        if (reader.retryMemory()) {
             session.resume();
         }
     }
 
-    private Request takeCurrent() {
-        Request request = current;
-        current = null;
-        return request;
+    @Override
+    public void onRefused(Request request, NbdErrno errno, String message) {
+        inFlight++;
+        writer.error(request, errno, message);
     }
 
-    private void refuse(Request request) {
-        writer.error(request, refusal, refusalMessage);
-    }
-
-    private void dispatch(Request request) {
+    @Override
+    public void onRequest(Request request, ByteBuf payload) {
+        inFlight++;
         atVolume++;
         CompletableFuture<?> outcome;
         try {
-            outcome = volume.start(request, takePayload(request));
+            outcome = volume.start(request, payload);
         } catch (RuntimeException failure) {
             outcome = CompletableFuture.failedFuture(failure);
         }
@@ -236,10 +136,6 @@ final class Transmission implements Phase {
                         wake();
                     }
                 });
-    }
-
-    private ByteBuf takePayload(Request request) {
-        return request.hasPayload && request.lengthBytes > 0 ? payload.complete() : EMPTY;
     }
 
     private void wake() {
@@ -296,9 +192,7 @@ final class Transmission implements Phase {
         } else {
             writer.data(request, data, () -> payloadSent(request));
         }
-        if (state == State.MEMORY) {
-            memoryGranted();
-        }
+        retryMemory();
     }
 
     private void answerFailure(Request request, MirachException cause) {
@@ -317,14 +211,12 @@ final class Transmission implements Phase {
     private void payloadSent(Request request) {
         lastProgressNanos = System.nanoTime();
         memory.release(request);
-        if (state == State.MEMORY) {
-            memoryGranted();
-        }
+        retryMemory();
     }
 
     /** Replies have left for the socket, or were lost with it. */
     private void repliesSent(int replies) {
-        boolean wasFull = inFlight >= session.limits().maxInFlightRequests();
+        boolean wasFull = isFull();
         inFlight -= replies;
         lastProgressNanos = System.nanoTime();
         if (isIdle() && !inactive) {
@@ -337,13 +229,13 @@ final class Transmission implements Phase {
 
     /** Whether nothing that was received in full awaits its answer. */
     private boolean isIdle() {
-        return inFlight == (current == null ? 0 : 1);
+        return inFlight == 0;
     }
 
     private void onIdle() {
-        if (hangingUp || (ending && state != State.OVER)) {
+        if (hangingUp || (ending && !reader.isStopped())) {
             session.finish();
-        } else if (state == State.OVER) {
+        } else if (reader.isStopped()) {
             // Not at once: this may run inside the flush of the last reply.
             ctx.executor().execute(ctx::close);
         }
@@ -351,7 +243,7 @@ final class Transmission implements Phase {
 
     /** Every request so far is answered before the connection closes. */
     private void goodbye() {
-        state = State.OVER;
+        reader.stop();
         leaveWhenSettled();
         if (inFlight == 0) {
             ctx.close();
@@ -359,10 +251,11 @@ final class Transmission implements Phase {
     }
 
     private void end(MirachException reason) {
-        if (ending || inactive || state == State.OVER) {
+        if (ending || inactive || reader.isStopped()) {
             return;
         }
         ending = true;
+        reader.refuseAll();
         LOG.info(
                 "ending {} on {}: {}",
                 ctx.channel(),
@@ -379,13 +272,13 @@ final class Transmission implements Phase {
      * connects again sends it there.
      */
     private void hangUp(String why) {
-        if (ending || inactive || state == State.OVER) {
+        if (ending || inactive || reader.isStopped()) {
             return;
         }
         hangingUp = true;
         LOG.info("hanging up {} on {}: {}", ctx.channel(), export.description().name(), why);
-        dropIncomplete();
-        state = State.OVER;
+        reader.dropIncomplete();
+        reader.stop();
         leaveWhenSettled();
         if (isIdle()) {
             session.finish();
@@ -401,21 +294,21 @@ final class Transmission implements Phase {
     public void onInputEnd() {
         // Also a client that ends without DISC may wait for replies. A request cut short has no
         // effect and gets none.
-        dropIncomplete();
+        reader.dropIncomplete();
         hangingUp = false;
-        if (state != State.OVER) {
+        if (!reader.isStopped()) {
             goodbye();
         }
     }
 
     @Override
     public void onStaleInput() {
-        if (state != State.OVER && export.hasSiblings()) {
+        if (!reader.isStopped() && export.hasSiblings()) {
             LOG.info(
                     "{} was closed while requests waited: they are dropped, since another"
                             + " connection may have repeated them",
                     ctx.channel());
-            dropIncomplete();
+            reader.dropIncomplete();
             goodbye();
         }
     }
@@ -428,25 +321,14 @@ final class Transmission implements Phase {
     @Override
     public void onInactive() {
         inactive = true;
-        dropIncomplete();
-        state = State.OVER;
+        reader.dropIncomplete();
+        reader.stop();
         writer.release();
         answerFinished();
     }
 
-    /** Forgets a request whose payload has not arrived in full, or that waits for memory. */
-    private void dropIncomplete() {
-        payload.release();
-        memory.cancel();
-        if (current != null) {
-            Request request = takeCurrent();
-            memory.release(request);
-            inFlight--;
-        }
-    }
-
     private void leaveWhenSettled() {
-        boolean nothingWillCome = state == State.OVER || (ending && current == null);
+        boolean nothingWillCome = reader.isStopped() || (ending && !reader.hasIncomplete());
         if (nothingWillCome && atVolume == 0) {
             export.leave();
         }
@@ -471,7 +353,7 @@ final class Transmission implements Phase {
         boolean holdsUpOthers =
                 memoryIsShort
                         && memory.holdsPooled()
-                        && (state == State.PAYLOAD || !ctx.channel().isWritable());
+                        && (reader.awaitsPayload() || !ctx.channel().isWritable());
         boolean leavesRepliesUnread = hasClientEnded() && atVolume == 0;
         return (holdsUpOthers || leavesRepliesUnread)
                 && nowNanos - lastProgressNanos > timeoutNanos;
