@@ -144,6 +144,10 @@ final class ChunkCommandCodec {
             out.writeByte(FLATTEN).writeLong(flatten.volume().value());
         } else if (order instanceof GroupOrder.TakeDigest digest) {
             write(out, digest);
+        } else {
+            // An entry without a command would be logged, and no replica could apply it.
+            out.release();
+            throw new IllegalStateException("no encoding for " + order);
         }
         return out;
     }
