@@ -4,6 +4,7 @@ import io.mirach.client.routing.ClusterRouting;
 import io.mirach.client.routing.RoutedRequest;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.client.transport.NodeConnections;
+import io.mirach.client.transport.RoundTrips;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Gateway;
@@ -106,6 +107,11 @@ final class ClusterClient implements MirachClient {
                         config.attachTimeout(),
                         NEWEST_MAP_TIMEOUT)
                 .thenCompose(map::adopt);
+    }
+
+    @Override
+    public void timeRoundTrips(RoundTrips listener) {
+        connections.timeRoundTrips(listener);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.mirach.client;
 
+import io.mirach.client.transport.RoundTrips;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Gateway;
@@ -55,6 +56,9 @@ public interface MirachClient extends AutoCloseable {
      * Fails with NO_SUCH_VOLUME, NO_SUCH_SNAPSHOT or SNAPSHOT_NOT_READY.
      */
     CompletableFuture<OpenSnapshot> openSnapshot(SnapshotName name);
+
+    /** From now on, samples the network to the nodes in use, and tells this listener alone. */
+    void timeRoundTrips(RoundTrips listener);
 
     /** Announces a gateway; repeat every few seconds while it lives. */
     default CompletableFuture<Void> registerGateway(Gateway gateway) {

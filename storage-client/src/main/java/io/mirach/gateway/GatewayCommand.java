@@ -61,6 +61,7 @@ final class GatewayCommand {
                     .getOut()
                     .println("serving " + String.join(" and ", gateway.nbdUris()));
             spec.commandLine().getOut().flush();
+            gateway.showByJmx();
             gateway.awaitClosed();
             return exitCode(gateway).number();
         }

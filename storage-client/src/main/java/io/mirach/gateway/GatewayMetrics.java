@@ -9,8 +9,14 @@ import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** What a gateway's clients get, by volume and kind of request. Thread-safe. */
+/**
+ * What a gateway's clients get, by volume and kind of request, and the network by node.
+ * Thread-safe.
+ */
 final class GatewayMetrics {
+    private static final String STAGE = "mirach_stage_duration_seconds";
+    private static final String STAGE_HELP = "Time that a request spent in a stage of its way.";
+
     private enum Operation {
         READ,
         WRITE,
@@ -22,6 +28,16 @@ final class GatewayMetrics {
 
     Metrics.Page page(String accept) {
         return metrics.page(accept);
+    }
+
+    Metrics.Beans showByJmx() {
+        return metrics.showByJmx();
+    }
+
+    /** A sample of the stage {@code network}. They are few, so each looks its timer up. */
+    void roundTrip(String node, long nanos) {
+        metrics.timer(STAGE, STAGE_HELP, "stage", "network", "node", node)
+                .update(nanos, TimeUnit.NANOSECONDS);
     }
 
     /** The volume was deleted, or has another name from now on. */
@@ -46,8 +62,8 @@ final class GatewayMetrics {
 
         private Timer timer(String volume, Operation operation) {
             return metrics.timer(
-                    "mirach_stage_duration_seconds",
-                    "Time that a request spent in a stage of its way.",
+                    STAGE,
+                    STAGE_HELP,
                     "stage",
                     "gateway",
                     "volume",

@@ -3,6 +3,7 @@ package io.mirach.gateway;
 import io.mirach.client.MirachClient;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.config.HostName;
+import io.mirach.metrics.Metrics;
 import io.mirach.model.Gateway;
 import io.mirach.nbd.NbdAddress;
 import io.mirach.nbd.NbdServer;
@@ -40,6 +41,7 @@ final class GatewayProcess implements AutoCloseable {
             Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("announce", true));
     private final CountDownLatch closed = new CountDownLatch(1);
     private Optional<GatewayHttp> http = Optional.empty();
+    private Optional<Metrics.Beans> beans = Optional.empty();
     private AutoCloseable following;
     private boolean closing;
     private volatile boolean clean = true;
@@ -102,6 +104,7 @@ final class GatewayProcess implements AutoCloseable {
     }
 
     private void serve() {
+        client.timeRoundTrips(metrics::roundTrip);
         if (config.autoAttach()) {
             exports.releaseLeftovers();
         }
@@ -115,6 +118,13 @@ final class GatewayProcess implements AutoCloseable {
                 config.name(),
                 nbdUris(),
                 config.autoAttach() ? ", every volume by name" : "");
+    }
+
+    /** Shows the metrics by JMX, too. Not a part of {@link #start}, since it takes a while. */
+    synchronized void showByJmx() {
+        if (!closing && beans.isEmpty()) {
+            beans = Optional.of(metrics.showByJmx());
+        }
     }
 
     private void tick() {
@@ -177,6 +187,7 @@ final class GatewayProcess implements AutoCloseable {
         LOG.info("gateway {} is shutting down", config.name());
         announcer.shutdownNow();
         http.ifPresent(GatewayHttp::close);
+        beans.ifPresent(Metrics.Beans::close);
         exports.refuseOpens();
         try {
             if (following != null) {

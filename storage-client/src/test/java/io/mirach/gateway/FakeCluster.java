@@ -4,6 +4,7 @@ import io.mirach.client.AttachOptions;
 import io.mirach.client.AttachedVolume;
 import io.mirach.client.MirachClient;
 import io.mirach.client.OpenSnapshot;
+import io.mirach.client.transport.RoundTrips;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Epoch;
@@ -56,9 +57,19 @@ final class FakeCluster implements MirachClient {
     private long lastOrder;
     private List<EndedExport> endedExports = List.of();
     private Optional<String> announcedHttp = Optional.empty();
+    private RoundTrips roundTrips = (node, nanos) -> {};
 
     FakeCluster() {
         publish();
+    }
+
+    @Override
+    public synchronized void timeRoundTrips(RoundTrips listener) {
+        roundTrips = listener;
+    }
+
+    synchronized void answerPing(String node, long nanos) {
+        roundTrips.took(node, nanos);
     }
 
     synchronized void addVolume(String name) {

@@ -92,6 +92,18 @@ class GatewayHttpTest {
     }
 
     @Test
+    void theNetworkIsShownByNode() throws Exception {
+        metrics.roundTrip("n1", 1_000_000);
+        metrics.roundTrip("n1", 3_000_000);
+        metrics.roundTrip("n2", 8_000_000);
+        assertThat(send("GET", "/metrics").body())
+                .contains(
+                        "mirach_stage_duration_seconds_count{node=\"n1\",stage=\"network\"} 2",
+                        "mirach_stage_duration_seconds_sum{node=\"n1\",stage=\"network\"} 0.004",
+                        "mirach_stage_duration_seconds_sum{node=\"n2\",stage=\"network\"} 0.008");
+    }
+
+    @Test
     void whatElseIsAskedIsRefused() throws Exception {
         assertThat(send("GET", "/healthz").statusCode()).isEqualTo(200);
         assertThat(send("HEAD", "/metrics").statusCode()).isEqualTo(200);

@@ -16,11 +16,15 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import javax.management.JMException;
+import javax.management.MBeanServer;
+import javax.management.ObjectName;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -71,6 +75,19 @@ class GatewayProcessTest {
         start("tcp://127.0.0.1:0");
         await().until(() -> !cluster.announcements().isEmpty());
         assertThat(cluster.announcedHttp().orElseThrow()).matches("127\\.0\\.0\\.1:[1-9][0-9]*");
+    }
+
+    @Test
+    void jmxShowsTheNetworkUntilTheGatewayEnds() throws JMException {
+        MBeanServer beans = ManagementFactory.getPlatformMBeanServer();
+        String metric = "mirach_stage_duration_seconds{node=\"n1\",stage=\"network\"}";
+        ObjectName timer = new ObjectName("io.mirach:type=timers,name=" + ObjectName.quote(metric));
+        start("tcp://127.0.0.1:0");
+        gateway.showByJmx();
+        cluster.answerPing("n1", 2_000_000);
+        assertThat(beans.getAttribute(timer, "Count")).isEqualTo(1L);
+        gateway.close();
+        assertThat(beans.isRegistered(timer)).isFalse();
     }
 
     private NbdClient open(String export) throws InterruptedException {

@@ -47,7 +47,8 @@ final class NodeConnection {
     private static final long TICK_MS = 100;
     private static final long HELLO_ID = 0;
     private static final long PING_ID = 1;
-    private static final long FIRST_ID = 2;
+    private static final long TIMED_PING_ID = 2;
+    private static final long FIRST_ID = 3;
 
     /** A request, from its admission to its end. */
     private static final class Call {
@@ -83,6 +84,7 @@ final class NodeConnection {
     private final String self;
     private final Supplier<Optional<UUID>> clusterId;
     private final EventLoop loop;
+    private final RoundTripProbe probe;
     private final WriteBatch<Call> outbox;
     private final AtomicInteger requestsInFlight = new AtomicInteger();
     private final AtomicLong bytesInFlight = new AtomicLong();
@@ -90,6 +92,7 @@ final class NodeConnection {
     private final LongObjectHashMap<Call> pending = new LongObjectHashMap<>();
     private final Deque<Call> untilGreeted = new ArrayDeque<>();
     private Channel channel;
+    private String nodeName = "";
     private long nextId = FIRST_ID;
     private long lastReceivedNanos;
     private long pingSentNanos;
@@ -105,12 +108,14 @@ final class NodeConnection {
             TransportConfig config,
             String self,
             Supplier<Optional<UUID>> clusterId,
-            EventLoop loop) {
+            EventLoop loop,
+            RoundTripProbe probe) {
         this.address = address;
         this.config = config;
         this.self = self;
         this.clusterId = clusterId;
         this.loop = loop;
+        this.probe = probe;
         this.outbox = new WriteBatch<>(loop, this::send, this::flush, this::refuse);
     }
 
@@ -265,7 +270,10 @@ final class NodeConnection {
         bytesInFlight.addAndGet(-call.bodyBytes);
     }
 
-    /** Runs while requests are in flight: ends those that are overdue, and looks for life. */
+    /**
+     * Runs while requests are in flight: ends those that are overdue, times the network, and looks
+     * for life.
+     */
     private void tick() {
         if (closedBy != null) {
             return;
@@ -284,6 +292,9 @@ final class NodeConnection {
             String detail = address + ": no answer to " + call.opcode;
             fail(call, new MirachException(ErrorCode.TIMEOUT, detail));
         }
+        if (probe.begin(nextId - FIRST_ID, System.nanoTime())) {
+            ping(TIMED_PING_ID);
+        }
         if (pending.isEmpty()) {
             ticking = false;
             pingOut = false;
@@ -299,11 +310,14 @@ final class NodeConnection {
         if (!pingOut && now - lastReceivedNanos > config.pingAfter().toNanos()) {
             pingOut = true;
             pingSentNanos = now;
-            Frame.writeRequest(
-                    channel, channel.alloc(), Opcode.PING, PING_ID, Unpooled.EMPTY_BUFFER);
-            channel.flush();
+            ping(PING_ID);
         }
         loop.schedule(this::tick, TICK_MS, TimeUnit.MILLISECONDS);
+    }
+
+    private void ping(long id) {
+        Frame.writeRequest(channel, channel.alloc(), Opcode.PING, id, Unpooled.EMPTY_BUFFER);
+        channel.flush();
     }
 
     private void closed(MirachException cause) {
@@ -349,6 +363,7 @@ final class NodeConnection {
                                             + expected.get()));
             return;
         }
+        nodeName = hello.from();
         greeted = true;
         for (Call call = untilGreeted.poll(); call != null; call = untilGreeted.poll()) {
             write(call);
@@ -370,6 +385,9 @@ final class NodeConnection {
         if (call == null) {
             // The answer to a PING, or one that was given up.
             frame.body().release();
+            if (frame.requestId() == TIMED_PING_ID) {
+                probe.answered(nodeName, System.nanoTime());
+            }
             return;
         }
         if (frame.error() != 0) {

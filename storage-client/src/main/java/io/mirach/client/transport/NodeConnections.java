@@ -29,6 +29,7 @@ public final class NodeConnections implements AutoCloseable {
     private final Supplier<Optional<UUID>> clusterId;
     private final Map<String, Entry> byAddress = new ConcurrentHashMap<>();
     private final NodeNames names = new NodeNames(NodeAddress::resolve);
+    private volatile Optional<RoundTrips> roundTrips = Optional.empty();
     private volatile boolean closed;
 
     /**
@@ -68,6 +69,11 @@ public final class NodeConnections implements AutoCloseable {
         return connection.request(opcode, body, timeout);
     }
 
+    /** From now on, times up to ten pings a second on each connection that carries requests. */
+    public void timeRoundTrips(RoundTrips listener) {
+        roundTrips = Optional.of(listener);
+    }
+
     private NodeConnection connectionTo(String address) {
         Entry entry = byAddress.get(address);
         if (entry != null && entry.connection().closedBy().isEmpty()) {
@@ -95,7 +101,13 @@ public final class NodeConnections implements AutoCloseable {
             }
         }
         NodeConnection connection =
-                new NodeConnection(address, config, self, clusterId, loops.next());
+                new NodeConnection(
+                        address,
+                        config,
+                        self,
+                        clusterId,
+                        loops.next(),
+                        new RoundTripProbe(() -> roundTrips));
         open(connection, address);
         return new Entry(connection, now);
     }
