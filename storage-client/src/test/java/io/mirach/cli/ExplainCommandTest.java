@@ -194,8 +194,55 @@ class ExplainCommandTest extends CliOnFakeServer {
                     .startsWith("writes take 20 ms (p99 99 ms), 20.0/s; 40 % of it is sync on n1")
                     .contains(
                             "35 %        7.0 ms  network  gw1",
-                            "25 %        5.0 ms  gateway  gw1", "gateway gw2 has no http-address");
+                            "25 %        5.0 ms  gateway  gw1", "gateway gw2 has no http-address")
+                    .doesNotContain("ROUND TRIP");
         }
+    }
+
+    private static String pings(String node, int count, double seconds) {
+        return """
+        mirach_stage_duration_seconds_bucket{node="%1$s",stage="network",le="+Inf"} %2$d
+        mirach_stage_duration_seconds_sum{node="%1$s",stage="network"} %3$s
+        """
+                .formatted(node, count, seconds);
+    }
+
+    private String explainedWithPings(String... command) throws IOException {
+        try (FakeAdminServer gateway = new FakeAdminServer()) {
+            String address = gateway.endpoint().toString();
+            server.on("GET /v1/gateways", List.of(gateway("gw1", Optional.of(address))));
+            run("gateway", "ls"); // Takes the answer without any.
+            String unused = pings("n3", 5, 1);
+            gateway.raw(METRICS, 200, pings("n1", 10, 1) + unused);
+            gateway.raw(
+                    METRICS,
+                    200,
+                    atGateway(100, 2, 0.5) + pings("n1", 60, 1.1) + pings("n2", 40, 0.25) + unused);
+            server.raw(METRICS, 200, NOTHING_YET);
+            server.raw(METRICS, 200, NOTHING_YET + requests("vm1", "write", 100, 0.8, 409_600));
+            return run(command).out();
+        }
+    }
+
+    @Test
+    void roundTripsOfTheIntervalAreShownSlowestFirst() throws IOException {
+        assertThat(explainedWithPings("explain", "vm1"))
+                .contains(
+                        """
+                        NETWORK FROM  TO  ROUND TRIP  PINGS
+                        gw1           n2      6.3 ms     40
+                        gw1           n1      2.0 ms     50
+                        """)
+                .doesNotContain("n3");
+    }
+
+    @Test
+    void jsonHasTheRoundTrips() throws IOException {
+        JsonNode said = Json.mapper().readTree(explainedWithPings("explain", "vm1", "-o", "json"));
+        assertThat(said.at("/roundTrips/0/gateway").asText()).isEqualTo("gw1");
+        assertThat(said.at("/roundTrips/0/node").asText()).isEqualTo("n2");
+        assertThat(said.at("/roundTrips/0/pings").asLong()).isEqualTo(40);
+        assertThat(said.at("/roundTrips/0/meanMs").asDouble()).isEqualTo(6.25);
     }
 
     @Test

@@ -34,6 +34,7 @@ public final class ExplainCommand implements Callable<Integer> {
     /**
      * The answer.
      *
+     * @param roundTrips from the gateways that have the volume, the slowest first
      * @param missing nodes whose part is not in it
      * @param silentGateways those that have the volume and do not tell what clients wait for
      */
@@ -41,6 +42,7 @@ public final class ExplainCommand implements Callable<Integer> {
             String volume,
             TimeSpent writes,
             TimeSpent reads,
+            List<RoundTrip> roundTrips,
             List<String> hints,
             List<NodeLoads.Missing> missing,
             List<NodeLoads.Missing> silentGateways) {}
@@ -88,6 +90,7 @@ public final class ExplainCommand implements Callable<Integer> {
                         volume.name(),
                         writes,
                         reads,
+                        RoundTrip.of(clients.nodes()),
                         Hints.of(volume, writes, look.nodes()),
                         look.missing(),
                         clients.missing());
@@ -104,7 +107,8 @@ public final class ExplainCommand implements Callable<Integer> {
     private void print(Explanation explanation, PrintWriter out) {
         TimeSpent writes = explanation.writes();
         TimeSpent reads = explanation.reads();
-        if (writes.perSecond() + reads.perSecond() == 0) {
+        boolean idle = writes.perSecond() + reads.perSecond() == 0;
+        if (idle) {
             out.println(
                     "nobody read or wrote " + explanation.volume() + " in the last " + interval);
         }
@@ -130,6 +134,9 @@ public final class ExplainCommand implements Callable<Integer> {
             out.println(
                     "Other volumes write there, too: the stages are the average of all writes.");
         }
+        if (!idle) {
+            roundTrips(explanation.roundTrips(), out);
+        }
         if (!explanation.hints().isEmpty()) {
             out.println();
             explanation.hints().forEach(hint -> out.println("hint: " + hint));
@@ -146,6 +153,22 @@ public final class ExplainCommand implements Callable<Integer> {
             out.println(
                     "warning: " + node.node() + " " + node.problem() + ": what it does is missing");
         }
+    }
+
+    private static void roundTrips(List<RoundTrip> trips, PrintWriter out) {
+        if (trips.isEmpty()) {
+            return;
+        }
+        out.println();
+        Table table = new Table("NETWORK FROM", "TO", ">ROUND TRIP", ">PINGS");
+        for (RoundTrip trip : trips) {
+            table.row(
+                    trip.gateway(),
+                    trip.node(),
+                    LoadOptions.time(trip.meanMs()),
+                    Long.toString(trip.pings()));
+        }
+        table.print(out, "");
     }
 
     /** {@code writes take 3.1 ms (p99 12 ms), 240/s; 68 % of it is sync on node-2 (/data/a)}. */
