@@ -57,7 +57,7 @@ final class ImageSource implements AutoCloseable {
         this.beginning =
                 place.isPresent()
                         ? readAt(place.get(), 0, BEGINNING_BYTES)
-                        : Channels.newInputStream(channel).readNBytes(BEGINNING_BYTES);
+                        : ofPipe(channel).readNBytes(BEGINNING_BYTES);
     }
 
     /** A file, a block device, a named pipe, or a symbolic link to one of them. */
@@ -161,8 +161,31 @@ final class ImageSource implements AutoCloseable {
             throw new IllegalStateException(name + " was read already");
         }
         taken = true;
-        return new SequenceInputStream(
-                new ByteArrayInputStream(beginning), Channels.newInputStream(channel));
+        return new SequenceInputStream(new ByteArrayInputStream(beginning), ofPipe(channel));
+    }
+
+    /**
+     * Hides that it may be a FileChannel: a stream asks those for their position, and a pipe has
+     * none.
+     */
+    private static InputStream ofPipe(ReadableByteChannel pipe) {
+        return Channels.newInputStream(
+                new ReadableByteChannel() {
+                    @Override
+                    public int read(ByteBuffer into) throws IOException {
+                        return pipe.read(into);
+                    }
+
+                    @Override
+                    public boolean isOpen() {
+                        return pipe.isOpen();
+                    }
+
+                    @Override
+                    public void close() throws IOException {
+                        pipe.close();
+                    }
+                });
     }
 
     /** A part of a file or device, but nothing that was added after it was opened. */

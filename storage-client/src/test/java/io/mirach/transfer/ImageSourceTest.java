@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mirach.nbd.ClientTool;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -47,6 +48,22 @@ class ImageSourceTest {
             assertThat(source.file()).isEmpty();
             assertThat(source.bytes().readAllBytes()).isEqualTo(bytes);
             assertThatThrownBy(source::bytes).isInstanceOf(IllegalStateException.class);
+        }
+        writer.join();
+    }
+
+    @Test
+    void aPipeCanBeReadThroughABufferInPiecesLargerThanItHolds() throws Exception {
+        byte[] bytes = random(2 << 20);
+        Path pipe = folder.resolve("pipe");
+        ClientTool.run("mkfifo", pipe.toString()).succeeded();
+        CompletableFuture<Path> writer =
+                Tool.inBackground(() -> Files.write(pipe, bytes, StandardOpenOption.WRITE));
+        try (ImageSource source = ImageSource.open(pipe)) {
+            byte[] read = new byte[bytes.length];
+            assertThat(new BufferedInputStream(source.bytes()).readNBytes(read, 0, read.length))
+                    .isEqualTo(bytes.length);
+            assertThat(read).isEqualTo(bytes);
         }
         writer.join();
     }
