@@ -159,11 +159,15 @@ final class NodeRestartCommand extends ChangeCommand {
                 limit());
         progress.tell(name + ": " + commandFor(node));
         run(commandFor(node), name);
-        progress.watch(
-                () -> itself.node().startedAtMs(),
-                at -> at != startedAtMs,
-                at -> name + " is not restarted yet",
-                limit());
+        long runsSinceMs =
+                progress.watch(
+                        () -> itself.node().startedAtMs(),
+                        at -> at != startedAtMs,
+                        at -> name + " is not restarted yet",
+                        limit());
+        if (runsSinceMs == startedAtMs) {
+            throw notRestarted(name);
+        }
         List<PgView> whole =
                 progress.watch(
                         client::placementGroups,
@@ -177,6 +181,15 @@ final class NodeRestartCommand extends ChangeCommand {
         leaves(name + " is restarted, and no other node is on its way");
         out.println(name + " is restarted");
         out.flush();
+    }
+
+    /** The maintenance stays: the command may have ordered a restart that is yet to come. */
+    private MirachException notRestarted(String node) {
+        return timedOut("the command succeeded, but " + node + " did not restart", limit())
+                .withRemedy(
+                        "check that the command restarts this node; then repeat this, or: mirach node maintain "
+                                + node
+                                + " --end");
     }
 
     private static boolean isWhole(List<PgView> groups) {

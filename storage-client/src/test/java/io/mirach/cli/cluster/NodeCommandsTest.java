@@ -219,6 +219,21 @@ class NodeCommandsTest extends CliOnFakeServer {
     }
 
     @Test
+    void restartFailsIfTheOldProcessGoesOn() {
+        server.on("GET /v1/nodes", List.of(node(NodeDuty.State.IN_SERVICE, 0, 1)))
+                .on("GET /v1/nodes/node-4/loss", SAFE)
+                .on("GET /v1/node", itself(1))
+                .on("POST /v1/nodes/node-4/duty", node(NodeDuty.State.IN_SERVICE, 1, 1))
+                .on("GET /v1/pgs", List.of(pg(PgView.Condition.HEALTHY, Optional.empty())));
+        CliRun run = run("node", "restart", "node-4", "--command", "true", "--wait", "1s");
+        assertThat(run.exitCode()).isEqualTo(ExitCode.UNREACHABLE.number());
+        assertThat(run.out()).isEmpty();
+        assertThat(run.err())
+                .contains("node-4 did not restart within 1 s")
+                .contains("mirach node maintain node-4 --end");
+    }
+
+    @Test
     void restartNeedsACommandAndNodes() {
         server.on("GET /v1/nodes", List.of(node(NodeDuty.State.IN_SERVICE, 0, 1)));
         assertThat(run("node", "restart", "node-4").err())
