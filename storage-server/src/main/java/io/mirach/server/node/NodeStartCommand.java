@@ -137,7 +137,7 @@ final class NodeStartCommand implements Callable<Integer> {
         if (isForRoom(failure.getMessage())) {
             return remedy(failure.getMessage());
         }
-        if (failure instanceof StoreException store && store.isCorruption()) {
+        if (isForDamage(failure)) {
             return "other nodes have copies of what was here: move all that is in this data dir"
                     + " away, to another disk if this one is failing; start the node again; then:"
                     + " mirach node add "
@@ -146,6 +146,16 @@ final class NodeStartCommand implements Callable<Integer> {
                     + " HEALTHY";
         }
         return "free the address or the disk, or change " + config;
+    }
+
+    /** Damage that is met only when Raft starts a replica comes wrapped. */
+    private static boolean isForDamage(Exception failure) {
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            if (cause instanceof StoreException store && store.isCorruption()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private static boolean isForRoom(String why) {

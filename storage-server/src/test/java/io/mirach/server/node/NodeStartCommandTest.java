@@ -12,8 +12,11 @@ import io.mirach.server.store.failure.StoreFailureListener;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.Status;
 
 class NodeStartCommandTest {
     @Test
@@ -43,5 +46,17 @@ class NodeStartCommandTest {
         }
         assertThat(NodeStartCommand.remedyAtStart(new IOException("in use"), address, config))
                 .isEqualTo("free the address or the disk, or change node.yaml");
+    }
+
+    @Test
+    void damageThatKeepsRaftFromStartingIsRemediedByAReplacement() {
+        Status status = new Status(Status.Code.Corruption, Status.SubCode.None, "bad checksum");
+        StoreException damage = StoreException.ofRead("get failed", new RocksDBException(status));
+        IOException failure =
+                new IOException("Raft did not start", new CompletionException(damage));
+        assertThat(
+                        NodeStartCommand.remedyAtStart(
+                                failure, new NodeAddress("10.0.0.2", 7480), Path.of("node.yaml")))
+                .contains("mirach node add 10.0.0.2:7480 --replace");
     }
 }
