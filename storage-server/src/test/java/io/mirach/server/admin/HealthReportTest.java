@@ -8,7 +8,10 @@ import io.mirach.admin.StatusView.Health;
 import io.mirach.admin.StatusView.Reason;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.DataDir;
+import io.mirach.model.NodeDuty;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Replica;
+import io.mirach.model.ReplicaSet;
 import io.mirach.model.StorageNode;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.Members;
@@ -31,6 +34,7 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** What `status` says is wrong: one line per trouble and node, however many groups it meets. */
@@ -210,6 +214,47 @@ class HealthReportTest {
         heard(2, 0, false);
         heard(3, 0, false);
         assertThat(status().reasons()).isEmpty();
+    }
+
+    @Test
+    void drainOfOneOfThreeNodesIsStuck() {
+        Reason drain = drainOfNode3(3, 3);
+        assertThat(drain.detail())
+                .contains("is stuck")
+                .endsWith("of the meta group and of 3 placement groups");
+        assertThat(drain.remedy()).contains("mirach node add", "node-3 --cancel");
+    }
+
+    @Test
+    void drainIsStuckWhileAllNodesAreInTheMetaGroup() {
+        assertThat(drainOfNode3(5, 5).detail()).contains("is stuck").endsWith("of the meta group");
+        assertThat(drainOfNode3(6, 5).detail()).contains("is being emptied");
+    }
+
+    private Reason drainOfNode3(int nodes, int metaMembers) {
+        List<Replica> meta =
+                IntStream.rangeClosed(1, metaMembers)
+                        .mapToObj(i -> new Replica("node-" + i, MetaFixtures.dir(i)))
+                        .toList();
+        state =
+                MetaFixtures.after(
+                        new NodeCommand.FormCluster(
+                                MetaFixtures.CLUSTER,
+                                MetaFixtures.META_GROUP,
+                                new ReplicaSet(1, meta),
+                                IntStream.rangeClosed(1, nodes)
+                                        .mapToObj(MetaFixtures::node)
+                                        .toList(),
+                                MetaFixtures.form().placementGroups()),
+                        new NodeCommand.SetDuty(
+                                "node-3",
+                                NodeDuty.FULL,
+                                NodeDuty.FULL.with(NodeDuty.State.DRAINING)));
+        heard(3, 0, false);
+        return status().reasons().stream()
+                .filter(reason -> reason.code().equals("NODE_DRAINING"))
+                .findFirst()
+                .orElseThrow();
     }
 
     @Test
