@@ -56,6 +56,13 @@ public final class AdminClient {
         return calls.one(AdminCall.get(Routes.CLUSTER), ClusterView.class);
     }
 
+    /** Begins to raise the cluster's level; {@link StatusView#upgrade} says how far that is. */
+    public UpgradeView upgrade() {
+        return calls.one(
+                new AdminCall("POST", Routes.CLUSTER_UPGRADE, Optional.empty(), true),
+                UpgradeView.class);
+    }
+
     public StatusView status() {
         return calls.one(AdminCall.get(Routes.STATUS), StatusView.class);
     }

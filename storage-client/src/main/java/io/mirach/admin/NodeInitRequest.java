@@ -1,7 +1,9 @@
 package io.mirach.admin;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.UUID;
 
 /**
@@ -11,14 +13,33 @@ import java.util.UUID;
  *
  * @param dataDirIds one per data dir of the node, in the order of {@link NodeView#dataDirs}
  * @param metaMembers who forms the meta group; empty strings are not allowed
+ * @param level what the cluster requires. Left out for 0: releases of that level refuse the field
  */
 public record NodeInitRequest(
-        UUID clusterId, UUID metaGroupId, List<UUID> dataDirIds, List<MetaMember> metaMembers) {
+        UUID clusterId,
+        UUID metaGroupId,
+        List<UUID> dataDirIds,
+        List<MetaMember> metaMembers,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) OptionalInt level) {
     public NodeInitRequest {
         Objects.requireNonNull(clusterId, "clusterId");
         Objects.requireNonNull(metaGroupId, "metaGroupId");
         dataDirIds = List.copyOf(dataDirIds);
         metaMembers = List.copyOf(metaMembers);
+    }
+
+    public NodeInitRequest(
+            UUID clusterId,
+            UUID metaGroupId,
+            List<UUID> dataDirIds,
+            List<MetaMember> metaMembers,
+            int level) {
+        this(
+                clusterId,
+                metaGroupId,
+                dataDirIds,
+                metaMembers,
+                level == 0 ? OptionalInt.empty() : OptionalInt.of(level));
     }
 
     /** A member of the meta group. */

@@ -1,11 +1,13 @@
 package io.mirach.admin;
 
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
 import io.mirach.model.StorageNode;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.function.Supplier;
 
@@ -18,6 +20,7 @@ import java.util.function.Supplier;
  * @param nativeAddress {@code host:port}
  * @param httpAddress {@code host:port}
  * @param startedAtMs when its process began; milliseconds since 1970
+ * @param level the highest that it can work at; empty for 0
  */
 public record NodeView(
         String name,
@@ -30,7 +33,8 @@ public record NodeView(
         String rack,
         Map<String, String> labels,
         List<DataDirView> dataDirs,
-        long startedAtMs) {
+        long startedAtMs,
+        OptionalInt level) {
     public NodeView {
         Objects.requireNonNull(name, "name");
         Objects.requireNonNull(version, "version");
@@ -41,6 +45,34 @@ public record NodeView(
         rack = Objects.requireNonNullElse(rack, "");
         labels = labels == null ? Map.of() : Map.copyOf(labels);
         dataDirs = List.copyOf(dataDirs);
+    }
+
+    /** Of this release. */
+    public NodeView(
+            String name,
+            String version,
+            boolean initialised,
+            Optional<UUID> clusterId,
+            String nativeAddress,
+            String httpAddress,
+            String zone,
+            String rack,
+            Map<String, String> labels,
+            List<DataDirView> dataDirs,
+            long startedAtMs) {
+        this(
+                name,
+                version,
+                initialised,
+                clusterId,
+                nativeAddress,
+                httpAddress,
+                zone,
+                rack,
+                labels,
+                dataDirs,
+                startedAtMs,
+                ClusterLevel.TOLD);
     }
 
     /**

@@ -23,6 +23,9 @@ public final class Routes {
     /** GET {@link ClusterView}. */
     public static final String CLUSTER = "/v1/cluster";
 
+    /** POST -> {@link UpgradeView}. Raises the level. */
+    public static final String CLUSTER_UPGRADE = "/v1/cluster/upgrade";
+
     /** GET {@link StatusView}. */
     public static final String STATUS = "/v1/status";
 

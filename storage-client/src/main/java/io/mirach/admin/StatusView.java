@@ -9,6 +9,7 @@ import java.util.UUID;
  * The cluster's health in one screen.
  *
  * @param reasons why the health is not OK, the worst first; empty if it is
+ * @param upgrade empty if the meta leader runs a release of level 0
  */
 public record StatusView(
         Health health,
@@ -21,7 +22,8 @@ public record StatusView(
         PgCounts pgs,
         VolumeCounts volumes,
         List<GatewayView> gateways,
-        List<AttachmentView> attachments) {
+        List<AttachmentView> attachments,
+        Optional<UpgradeView> upgrade) {
     /** Worst of all reasons. */
     public enum Health {
         OK,
@@ -42,6 +44,50 @@ public record StatusView(
         Objects.requireNonNull(volumes, "volumes");
         gateways = List.copyOf(gateways);
         attachments = List.copyOf(attachments);
+    }
+
+    /** As a release of level 0 tells it. */
+    public StatusView(
+            Health health,
+            List<Reason> reasons,
+            Optional<UUID> clusterId,
+            Optional<String> metaLeader,
+            long mapVersion,
+            Capacity capacity,
+            List<NodeSummary> nodes,
+            PgCounts pgs,
+            VolumeCounts volumes,
+            List<GatewayView> gateways,
+            List<AttachmentView> attachments) {
+        this(
+                health,
+                reasons,
+                clusterId,
+                metaLeader,
+                mapVersion,
+                capacity,
+                nodes,
+                pgs,
+                volumes,
+                gateways,
+                attachments,
+                Optional.empty());
+    }
+
+    public StatusView with(UpgradeView known) {
+        return new StatusView(
+                health,
+                reasons,
+                clusterId,
+                metaLeader,
+                mapVersion,
+                capacity,
+                nodes,
+                pgs,
+                volumes,
+                gateways,
+                attachments,
+                Optional.of(known));
     }
 
     /**

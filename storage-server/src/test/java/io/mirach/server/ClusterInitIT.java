@@ -45,7 +45,8 @@ class ClusterInitIT {
                                     UUID.randomUUID(),
                                     UUID.randomUUID(),
                                     List.of(UUID.randomUUID()),
-                                    List.of()));
+                                    List.of(),
+                                    0));
             assertRefused(cluster::init, ErrorCode.ALREADY_INITIALISED);
             assertThat(cluster.admin(0).node().initialised()).isFalse();
         }

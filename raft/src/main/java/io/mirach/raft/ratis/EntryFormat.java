@@ -1,5 +1,6 @@
 package io.mirach.raft.ratis;
 
+import io.mirach.raft.NewerFormatException;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,7 +60,7 @@ final class EntryFormat {
         }
         byte version = entry.readByte();
         if (version != VERSION) {
-            throw new IllegalStateException("unknown entry format version " + version);
+            throw new NewerFormatException("unknown entry format version " + version);
         }
         int count = entry.readInt();
         if (count < 0 || count > entry.readableBytes() / COMMAND_OVERHEAD_BYTES) {

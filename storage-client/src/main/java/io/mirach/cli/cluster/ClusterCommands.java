@@ -27,7 +27,11 @@ import picocli.CommandLine.Option;
         name = "cluster",
         description = "The cluster as a whole.",
         synopsisSubcommandLabel = "COMMAND",
-        subcommands = {ClusterCommands.Init.class, ClusterCommands.Show.class})
+        subcommands = {
+            ClusterCommands.Init.class,
+            ClusterCommands.Show.class,
+            ClusterUpgradeCommand.class
+        })
 public final class ClusterCommands {
     @Command(
             name = "init",

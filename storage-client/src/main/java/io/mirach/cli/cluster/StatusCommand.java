@@ -95,6 +95,7 @@ public final class StatusCommand extends ReadCommand<StatusView> {
                         + status.metaLeader().map(l -> "led by " + l).orElse("no leader")
                         + ", map version "
                         + status.mapVersion());
+        status.upgrade().ifPresent(view -> out.println("  level        " + view.summary()));
         out.println("  gateways     " + gateways(status.gateways()));
     }
 

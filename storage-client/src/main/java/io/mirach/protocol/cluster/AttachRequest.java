@@ -1,6 +1,8 @@
 package io.mirach.protocol.cluster;
 
 import io.mirach.model.Attachment;
+import io.mirach.model.ClusterLevel;
+import java.util.OptionalInt;
 
 /**
  * Asks for the attachment of a volume. Refused with VOLUME_IN_USE while another owner holds it; the
@@ -11,6 +13,7 @@ import io.mirach.model.Attachment;
  * @param force take the volume from whoever holds it, who is revoked at once
  * @param migrationWindowMs for how long the present holder may go on beside this one; 0 for none
  * @param ownerSecret what proves the owner when it comes back; only its hash is kept
+ * @param level the highest that the sender can work at; empty for 0
  */
 public record AttachRequest(
         String volume,
@@ -19,4 +22,18 @@ public record AttachRequest(
         String host,
         String ownerSecret,
         boolean force,
-        long migrationWindowMs) {}
+        long migrationWindowMs,
+        OptionalInt level) {
+
+    /** Of this release. */
+    public AttachRequest(
+            String volume,
+            Attachment.Mode mode,
+            String gateway,
+            String host,
+            String ownerSecret,
+            boolean force,
+            long migrationWindowMs) {
+        this(volume, mode, gateway, host, ownerSecret, force, migrationWindowMs, ClusterLevel.TOLD);
+    }
+}

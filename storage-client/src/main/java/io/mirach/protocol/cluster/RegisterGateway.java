@@ -1,23 +1,31 @@
 package io.mirach.protocol.cluster;
 
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Gateway;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 
 /**
  * A gateway announces itself, at start and every few seconds while it lives.
  *
  * @param ended the exports that were taken from it, until it offers them again
  * @param httpAddress {@code host:port} where it serves metrics, if it does
+ * @param level the highest that the sender can work at; empty for 0
  */
 public record RegisterGateway(
-        Gateway gateway, List<EndedExport> ended, Optional<String> httpAddress) {
+        Gateway gateway, List<EndedExport> ended, Optional<String> httpAddress, OptionalInt level) {
     public RegisterGateway {
         Objects.requireNonNull(gateway, "gateway");
         ended = List.copyOf(ended);
         // Gateways of before do not tell.
         httpAddress = Objects.requireNonNullElse(httpAddress, Optional.empty());
+    }
+
+    /** Of this release. */
+    public RegisterGateway(Gateway gateway, List<EndedExport> ended, Optional<String> httpAddress) {
+        this(gateway, ended, httpAddress, ClusterLevel.TOLD);
     }
 
     /** One that serves no metrics. */

@@ -1,9 +1,11 @@
 package io.mirach.protocol.cluster;
 
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Epoch;
 import io.mirach.model.VolumeId;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalInt;
 
 /**
  * All that a gateway holds, once more: each of these gets a full term from now. Answered by the
@@ -11,8 +13,10 @@ import java.util.Objects;
  *
  * @param gateway the holder; what another holds is not renewed
  * @param ownerSecret as in {@link AttachRequest}; what another owner holds is not renewed either
+ * @param level the highest that the sender can work at; empty for 0
  */
-public record RenewAttachments(String gateway, String ownerSecret, List<Held> attachments) {
+public record RenewAttachments(
+        String gateway, String ownerSecret, List<Held> attachments, OptionalInt level) {
     /** An attachment, as its holder knows it. */
     public record Held(VolumeId volume, Epoch epoch) {
         public Held {
@@ -25,5 +29,10 @@ public record RenewAttachments(String gateway, String ownerSecret, List<Held> at
         Objects.requireNonNull(gateway, "gateway");
         Objects.requireNonNull(ownerSecret, "ownerSecret");
         attachments = List.copyOf(attachments);
+    }
+
+    /** Of this release. */
+    public RenewAttachments(String gateway, String ownerSecret, List<Held> attachments) {
+        this(gateway, ownerSecret, attachments, ClusterLevel.TOLD);
     }
 }

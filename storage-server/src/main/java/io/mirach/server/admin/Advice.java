@@ -4,6 +4,7 @@ import io.mirach.admin.AdviceView;
 import io.mirach.admin.NodeSummary;
 import io.mirach.admin.StatusView;
 import io.mirach.admin.StatusView.Health;
+import io.mirach.admin.UpgradeView;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.NodeDuty;
 import io.mirach.model.StorageNode;
@@ -54,6 +55,7 @@ final class Advice {
                                                 .allMatch(Survival.Group::survives))
                         .toList();
         status.nodes().forEach(this::judge);
+        status.upgrade().filter(view -> !view.upToDate()).ifPresent(this::judge);
         judgeSpareNodes();
         items.sort(Comparator.comparing(AdviceView.Item::severity).reversed());
         return new AdviceView(items, survivable);
@@ -87,6 +89,18 @@ final class Advice {
                             HealthReport.startCommand(node),
                             node.replicas() == 0 ? "" : replacement(node)));
         }
+    }
+
+    private void judge(UpgradeView upgrade) {
+        boolean ready = !upgrade.raising() && upgrade.obstacles().isEmpty();
+        items.add(
+                new AdviceView.Item(
+                        Health.OK,
+                        "the cluster is at level " + upgrade.summary(),
+                        ready ? "mirach cluster upgrade" : "",
+                        upgrade.raising()
+                                ? "the raise ends by itself once all nodes are up"
+                                : "until the level is raised you can go back to the older release"));
     }
 
     private String replacement(NodeSummary node) {

@@ -51,7 +51,8 @@ public final class ClusterAdmin {
             Supplier<Optional<HeartbeatReply>> lastAnswer,
             Clock clock) {
         this.leader = new MetaLeader(map, meta, observations, terms, scrubs, clock);
-        this.statusAdmin = new StatusAdmin(leader, observations, survey, lastAnswer, clock);
+        this.statusAdmin =
+                new StatusAdmin(leader, observations, service.upgrade(), survey, lastAnswer, clock);
         this.nodeAdmin = new NodeAdmin(leader, statusAdmin, outlook, clock);
         this.gatewayAdmin = new GatewayAdmin(leader, observations);
         this.scrubAdmin = new ScrubAdmin(leader, verification, clock);

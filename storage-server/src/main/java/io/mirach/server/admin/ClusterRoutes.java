@@ -27,6 +27,7 @@ final class ClusterRoutes {
                 Routes.GATEWAY,
                 (admin, request) ->
                         admin.gatewayAdmin().remove(nodeName(request), isSet(request, "force")));
+        routes.post(Routes.CLUSTER_UPGRADE, (admin, request) -> admin.statusAdmin().raiseLevel());
         nodes(routes);
         placementGroups(routes);
     }

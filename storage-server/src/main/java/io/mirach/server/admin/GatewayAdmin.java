@@ -9,7 +9,6 @@ import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.metadata.AccessCommand;
 import io.mirach.server.metadata.NodeCommand;
 import java.util.List;
-import java.util.Optional;
 
 /** What administrators do with gateways; on the meta leader. Blocks. Thread-safe. */
 final class GatewayAdmin {
@@ -72,7 +71,7 @@ final class GatewayAdmin {
                             ErrorCode.NO_SUCH_GATEWAY, "no gateway is named '" + name + "'")
                     .withRemedy("mirach gateway ls");
         }
-        requireReleases(image);
+        leader.requireLevel(1, "removing a gateway");
         if (!force) {
             requireGone(image, name);
         }
@@ -88,18 +87,6 @@ final class GatewayAdmin {
             }
         }
         leader.change(new NodeCommand.RemoveGateway(name));
-    }
-
-    /** Releases that do not know of removals end with such an entry of the meta group's log. */
-    private void requireReleases(ClusterImage image) throws InterruptedException {
-        leader.awaitObserved();
-        Optional<String> older = observations.memberOfOlderRelease(image);
-        if (older.isPresent()) {
-            throw new MirachException(
-                            ErrorCode.UNSUPPORTED_VERSION,
-                            "node '" + older.get() + "' runs an older release")
-                    .withRemedy("finish the upgrade of all nodes, and repeat this");
-        }
     }
 
     private void requireGone(ClusterImage image, String name) throws InterruptedException {

@@ -1,6 +1,7 @@
 package io.mirach.server.admin;
 
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.StorageNode;
@@ -110,6 +111,16 @@ final class MetaLeader {
                                                 ErrorCode.NO_SUCH_PLACEMENT_GROUP,
                                                 "there is no pg" + pg)
                                         .withRemedy("mirach pg ls"));
+    }
+
+    /** Before a change of several steps, of which a later one would be refused. */
+    void requireLevel(int level, String what) {
+        awaitReady();
+        meta.requireLevel(level, what);
+    }
+
+    ClusterLevel level() {
+        return meta.state().level();
     }
 
     MetaReply change(MetaCommand command) {

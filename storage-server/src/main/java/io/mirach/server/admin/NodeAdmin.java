@@ -62,6 +62,7 @@ final class NodeAdmin {
         StorageNode known = image.nodes().get(view.name());
         boolean joins = known != null && known.duty().state() == NodeDuty.State.JOINING;
         requireAddable(request, image, view, known);
+        requireRelease(view);
         if (!joins && outlook.sight(image).up().contains(view.name())) {
             throw new MirachException(
                             ErrorCode.CONFLICT,
@@ -85,7 +86,9 @@ final class NodeAdmin {
                         image.clusterId(),
                         image.metaGroupId(),
                         node.dataDirs().stream().map(DataDir::id).toList(),
-                        metaMembers(image)));
+                        metaMembers(image),
+                        // As of now that the map has the node: a later raise waits for it.
+                        leader.level().required()));
         ClusterImage joined =
                 leader.settled(
                         current ->
@@ -93,6 +96,21 @@ final class NodeAdmin {
                                         .filter(n -> n.duty().state() == NodeDuty.State.JOINING)
                                         .isEmpty());
         return leader.reports(joined).node(require(joined, view.name()));
+    }
+
+    private void requireRelease(NodeView view) {
+        int required = leader.level().required();
+        if (view.level().orElse(0) < required) {
+            throw new MirachException(
+                            ErrorCode.UNSUPPORTED_VERSION,
+                            "node '"
+                                    + view.name()
+                                    + "' runs a release of level "
+                                    + view.level().orElse(0)
+                                    + ", and the cluster needs level "
+                                    + required)
+                    .withRemedy("install the release that the other nodes run, and repeat this");
+        }
     }
 
     private static void requireAddable(

@@ -4,6 +4,7 @@ import io.mirach.admin.ClusterView;
 import io.mirach.admin.NodeSummary;
 import io.mirach.admin.SpaceView;
 import io.mirach.admin.StatusView;
+import io.mirach.admin.UpgradeView;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Replica;
 import io.mirach.model.StorageNode;
@@ -11,6 +12,7 @@ import io.mirach.server.cluster.HeartbeatReply;
 import io.mirach.server.cluster.NodeHeartbeat;
 import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.cluster.StoredBytesSurvey;
+import io.mirach.server.cluster.Upgrade;
 import java.time.Clock;
 import java.util.Comparator;
 import java.util.List;
@@ -24,8 +26,12 @@ import java.util.function.Supplier;
  * the meta leader. Blocks. Thread-safe.
  */
 final class StatusAdmin {
+    private static final long HEARING_MS = 45_000;
+    private static final long POLL_MS = 100;
+
     private final MetaLeader leader;
     private final NodeObservations observations;
+    private final Upgrade upgrade;
     private final StoredBytesSurvey survey;
     private final Supplier<Optional<HeartbeatReply>> lastAnswer;
     private final Clock clock;
@@ -36,11 +42,13 @@ final class StatusAdmin {
     StatusAdmin(
             MetaLeader leader,
             NodeObservations observations,
+            Upgrade upgrade,
             StoredBytesSurvey survey,
             Supplier<Optional<HeartbeatReply>> lastAnswer,
             Clock clock) {
         this.leader = leader;
         this.observations = observations;
+        this.upgrade = upgrade;
         this.survey = survey;
         this.lastAnswer = lastAnswer;
         this.clock = clock;
@@ -86,7 +94,21 @@ final class StatusAdmin {
     StatusView status() throws InterruptedException {
         leader.awaitObserved();
         ClusterImage image = leader.readyImage();
-        return HealthReport.of(image, leader.reports(image), leader.name(image));
+        return HealthReport.of(image, leader.reports(image), leader.name(image))
+                .with(upgrade.view());
+    }
+
+    /**
+     * Begins to raise the level. A new leader first hears the gateways, or sees their terms end.
+     */
+    UpgradeView raiseLevel() throws InterruptedException {
+        leader.awaitObserved();
+        leader.awaitReady();
+        while (upgrade.awaitsClients() && observations.gatheringMs() < HEARING_MS) {
+            observations.awaitNews(POLL_MS);
+        }
+        MetaLeader.join(upgrade.begin(), MetaLeader.CHANGE_TIMEOUT_MS);
+        return upgrade.view();
     }
 
     SpaceView space() throws InterruptedException {

@@ -10,6 +10,7 @@ import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.protocol.data.WriteIdentity;
 import io.mirach.protocol.data.WriteRequest;
 import io.mirach.protocol.data.ZeroRequest;
+import io.mirach.raft.NewerFormatException;
 import io.mirach.server.store.format.LayerWork;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -202,7 +203,7 @@ final class ChunkCommandCodec {
         try {
             int version = in.readUnsignedByte();
             if (version != VERSION) {
-                throw new IllegalStateException(
+                throw new NewerFormatException(
                         "log command of version " + version + "; this release reads " + VERSION);
             }
             int type = in.readUnsignedByte();
@@ -268,7 +269,7 @@ final class ChunkCommandCodec {
             case RESIZE_VOLUME ->
                     new ChunkCommand.ResizeVolume(
                             new VolumeId(in.readLong()), in.readLong(), in.readLong());
-            default -> throw new IllegalStateException("log command of type " + type);
+            default -> throw new NewerFormatException("log command of type " + type);
         };
     }
 

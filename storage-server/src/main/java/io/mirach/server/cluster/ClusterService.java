@@ -40,6 +40,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -65,6 +66,7 @@ public final class ClusterService {
     private final NodeObservations observations;
     private final AttachmentTerms terms;
     private final Clock clock;
+    private final Upgrade upgrade;
 
     public ClusterService(
             StorageNode self,
@@ -79,6 +81,11 @@ public final class ClusterService {
         this.observations = observations;
         this.terms = terms;
         this.clock = clock;
+        this.upgrade = new Upgrade(map, meta, observations, terms);
+    }
+
+    public Upgrade upgrade() {
+        return upgrade;
     }
 
     /** The opcodes that this service answers. */
@@ -134,6 +141,7 @@ public final class ClusterService {
         return meta.ready()
                 .thenCompose(
                         ready -> {
+                            upgrade.admit(request.gateway(), request.level());
                             Volume volume = requireVolume(map.image(), request.volume());
                             return meta.propose(
                                             new AccessCommand.Attach(
@@ -259,6 +267,7 @@ public final class ClusterService {
                         image.accessTo(each.volume()).takenBecause(each.epoch()).orElse(""));
             }
         }
+        upgrade.heard(request.gateway(), request.level());
         terms.renewed(held);
         return new Renewal(terms.termMs(), ended);
     }
@@ -299,6 +308,7 @@ public final class ClusterService {
         Gateway gateway = request.gateway();
         requireName("gateway", gateway.name());
         requireLeader();
+        upgrade.admit(gateway.name(), request.level());
         observations.heardGateway(gateway.name(), request.ended(), request.httpAddress());
         if (gateway.equals(map.image().gateways().get(gateway.name()))) {
             return CompletableFuture.completedFuture(null);
@@ -311,8 +321,9 @@ public final class ClusterService {
     private CompletableFuture<HeartbeatReply> heartbeat(NodeHeartbeat heartbeat) {
         requireLeader();
         observations.heard(heartbeat);
+        upgrade.tend();
         ClusterImage image = map.image();
-        changed(image, heartbeat.node(), known -> mayMove(image, known))
+        changed(image, heartbeat.node(), this::mayMove)
                 .ifPresent(change -> update(image.nodes().get(heartbeat.node().name()), change));
         Map<String, Long> lastSeenMs = new HashMap<>();
         for (String node : image.nodes().keySet()) {
@@ -326,7 +337,8 @@ public final class ClusterService {
                                         self.name(),
                                         self.httpAddress(),
                                         map.image().version(),
-                                        lastSeenMs));
+                                        lastSeenMs,
+                                        OptionalInt.of(meta.state().level().required())));
     }
 
     /**
@@ -352,8 +364,8 @@ public final class ClusterService {
                 : Optional.empty();
     }
 
-    private boolean mayMove(ClusterImage image, StorageNode known) {
-        return observations.hasLeft(known) && observations.memberOfOlderRelease(image).isEmpty();
+    private boolean mayMove(StorageNode known) {
+        return observations.hasLeft(known) && meta.state().level().inForce() >= 1;
     }
 
     private void update(StorageNode before, MetaCommand change) {

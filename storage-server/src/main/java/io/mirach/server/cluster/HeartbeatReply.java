@@ -2,6 +2,7 @@ package io.mirach.server.cluster;
 
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalInt;
 
 /**
  * The meta leader's answer to a heartbeat.
@@ -9,9 +10,14 @@ import java.util.Objects;
  * @param leader the meta leader's node
  * @param leaderHttpAddress where it serves the admin API
  * @param lastSeenMs by node name: milliseconds since its last heartbeat
+ * @param requiredLevel what nodes must note in their data dirs; empty for 0
  */
 public record HeartbeatReply(
-        String leader, String leaderHttpAddress, long mapVersion, Map<String, Long> lastSeenMs) {
+        String leader,
+        String leaderHttpAddress,
+        long mapVersion,
+        Map<String, Long> lastSeenMs,
+        OptionalInt requiredLevel) {
     public HeartbeatReply {
         Objects.requireNonNull(leader, "leader");
         Objects.requireNonNull(leaderHttpAddress, "leaderHttpAddress");

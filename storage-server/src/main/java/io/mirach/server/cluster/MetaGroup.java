@@ -13,6 +13,7 @@ import io.mirach.raft.ReplicatedLog;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaCommandCodec;
 import io.mirach.server.metadata.MetaReply;
+import io.mirach.server.metadata.MetaState;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.time.Duration;
@@ -25,6 +26,7 @@ import java.util.function.Supplier;
 public final class MetaGroup {
     private final Supplier<Optional<ReplicatedLog<MetaReply>>> localLog;
     private final ClusterRouting routing;
+    private volatile MetaState state = MetaState.EMPTY;
 
     /**
      * @param localLog this node's replica of the meta group, once it has one
@@ -33,6 +35,29 @@ public final class MetaGroup {
             Supplier<Optional<ReplicatedLog<MetaReply>>> localLog, ClusterRouting routing) {
         this.localLog = localLog;
         this.routing = routing;
+    }
+
+    /** This node's replica has applied more. */
+    public void reached(MetaState newest) {
+        state = newest;
+    }
+
+    /** As this node's replica has it: on the leader, the newest once it is {@link #ready}. */
+    public MetaState state() {
+        return state;
+    }
+
+    /** Fails with UNSUPPORTED_VERSION unless a level is in force. For the leader. */
+    public void requireLevel(int level, String what) {
+        if (state.level().inForce() < level) {
+            throw levelTooLow(level, what);
+        }
+    }
+
+    public static MirachException levelTooLow(int level, String what) {
+        return new MirachException(
+                        ErrorCode.UNSUPPORTED_VERSION, what + " needs a cluster at level " + level)
+                .withRemedy("once all nodes and gateways run this release: mirach cluster upgrade");
     }
 
     /** Whether this node leads the meta group. */
@@ -56,9 +81,19 @@ public final class MetaGroup {
 
     /**
      * Logs a change, if this node leads. A refusal by the state is a reply, all else fails with
-     * {@link MirachException}; MALFORMED, before it is logged, if no replica could apply it.
+     * {@link MirachException}; MALFORMED, before it is logged, if no replica could apply it, and
+     * UNSUPPORTED_VERSION if it is of a level that is not in force.
      */
     public CompletableFuture<MetaReply> propose(MetaCommand command) {
+        if (command.level() <= state.level().inForce()) {
+            return log(command);
+        }
+        // A new leader may have yet to apply the raise.
+        return ready().thenRun(() -> requireLevel(command.level(), "this change"))
+                .thenCompose(allowed -> log(command));
+    }
+
+    private CompletableFuture<MetaReply> log(MetaCommand command) {
         return localLog.get()
                 .map(
                         log ->

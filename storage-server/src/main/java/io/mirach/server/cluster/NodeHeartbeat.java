@@ -2,43 +2,46 @@ package io.mirach.server.cluster;
 
 import io.mirach.model.StorageNode;
 import io.mirach.raft.ReplicaStatus;
-import io.mirach.server.metadata.MetaCommandCodec;
 import io.mirach.server.store.space.Room;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.UUID;
 
 /**
  * What a node tells the meta leader every second. Answered with {@link HeartbeatReply}.
  *
- * @param logLevel which commands of the meta group's log it can read, see {@link
- *     MetaCommandCodec#LEVEL}; empty from releases that do not tell
+ * @param levels empty from releases of level 0
  */
 public record NodeHeartbeat(
         StorageNode node,
         List<DirUsage> dirs,
         List<ReplicaReport> replicas,
         List<Backfill> backfills,
-        OptionalInt logLevel) {
+        Optional<Levels> levels) {
     public NodeHeartbeat {
         Objects.requireNonNull(node, "node");
         dirs = List.copyOf(dirs);
         replicas = List.copyOf(replicas);
         backfills = List.copyOf(backfills);
-        logLevel = Objects.requireNonNullElse(logLevel, OptionalInt.empty());
+        levels = Objects.requireNonNullElse(levels, Optional.empty());
     }
 
-    /** Of a node of this release. */
+    /** As a release of level 0 tells it. */
     public NodeHeartbeat(
             StorageNode node,
             List<DirUsage> dirs,
             List<ReplicaReport> replicas,
             List<Backfill> backfills) {
-        this(node, dirs, replicas, backfills, OptionalInt.of(MetaCommandCodec.LEVEL));
+        this(node, dirs, replicas, backfills, Optional.empty());
     }
+
+    /**
+     * @param newest the highest level that the node's release can work at
+     * @param noted the level that all its data dirs ask of a release
+     */
+    public record Levels(int newest, int noted) {}
 
     /**
      * Room and speed of a data dir.

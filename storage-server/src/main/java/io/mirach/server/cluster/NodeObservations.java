@@ -11,7 +11,6 @@ import io.mirach.model.ReplicaSet;
 import io.mirach.model.StorageNode;
 import io.mirach.protocol.cluster.EndedExport;
 import io.mirach.raft.ReplicaStatus;
-import io.mirach.server.metadata.MetaCommandCodec;
 import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.LeaderView;
 import io.mirach.server.store.space.Room;
@@ -246,20 +245,6 @@ public final class NodeObservations {
     public synchronized boolean hasLeft(StorageNode known) {
         Long last = heardAt.get(known.dataDirs());
         return (last == null ? gatheringMs() : ageMs(last)) > NODE_DOWN_MS;
-    }
-
-    /** A member of the meta group that cannot read all that this release logs. */
-    public Optional<String> memberOfOlderRelease(ClusterImage image) {
-        return image.metaReplicas().holders().stream()
-                .map(Replica::node)
-                .filter(
-                        node ->
-                                of(node).filter(
-                                                beat ->
-                                                        beat.logLevel().orElse(0)
-                                                                < MetaCommandCodec.LEVEL)
-                                        .isPresent())
-                .findFirst();
     }
 
     /** The last heartbeat of a node, however old. */

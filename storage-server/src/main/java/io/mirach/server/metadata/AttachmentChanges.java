@@ -98,7 +98,10 @@ final class AttachmentChanges {
             return snapshotFirst.get();
         }
         return MetaTransition.to(
-                ImageEdit.put(image, after), counters.afterEpoch().afterAdmission(), epoch.value());
+                state,
+                ImageEdit.put(image, after),
+                counters.afterEpoch().afterAdmission(),
+                epoch.value());
     }
 
     /** Those of other gateways that a new attachment of that mode cannot stand beside. */
@@ -214,6 +217,7 @@ final class AttachmentChanges {
     static MetaTransition toAdmit(MetaState state, ClusterImage image, VolumeAccess after) {
         MetaState.Counters counters = state.counters();
         return MetaTransition.to(
+                state,
                 ImageEdit.put(image, after.toAdmit(counters.nextAdmission())),
                 counters.afterAdmission(),
                 0);

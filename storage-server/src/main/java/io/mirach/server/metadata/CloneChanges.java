@@ -74,7 +74,7 @@ final class CloneChanges {
                                         parent.withSnapshot(snapshot.in(Snapshot.State.DROPPED)),
                                         clone))
                         : ImageEdit.put(image, clone);
-        return MetaTransition.to(cloned, counters.afterVolume(), clone.id().value());
+        return MetaTransition.to(state, cloned, counters.afterVolume(), clone.id().value());
     }
 
     /** HAS_CLONES if there are clones of a volume, or of one of its snapshots. */

@@ -97,7 +97,8 @@ final class ExportChanges {
             after = Migrations.begun(after, number, export.gateway(), command.migrationWindowMs());
         }
         return after.attachments().equals(before.attachments())
-                ? MetaTransition.to(ImageEdit.put(image, after), counters.afterAdmission(), 0)
+                ? MetaTransition.to(
+                        state, ImageEdit.put(image, after), counters.afterAdmission(), 0)
                 : AttachmentChanges.toAdmit(state, image, after);
     }
 

@@ -73,10 +73,17 @@ import io.mirach.model.ClusterImage;
     @JsonSubTypes.Type(value = AccessCommand.SetExport.class, name = "set-export"),
     @JsonSubTypes.Type(value = AccessCommand.RemoveExport.class, name = "remove-export"),
     @JsonSubTypes.Type(value = NodeCommand.AddGateway.class, name = "add-gateway"),
-    @JsonSubTypes.Type(value = NodeCommand.RemoveGateway.class, name = "remove-gateway")
+    @JsonSubTypes.Type(value = NodeCommand.RemoveGateway.class, name = "remove-gateway"),
+    @JsonSubTypes.Type(value = LevelCommand.Raising.class, name = "raising"),
+    @JsonSubTypes.Type(value = LevelCommand.Raised.class, name = "raised")
 })
 public sealed interface MetaCommand
-        permits NodeCommand, GroupCommand, VolumeCommand, SnapshotCommand, AccessCommand {
+        permits NodeCommand,
+                GroupCommand,
+                VolumeCommand,
+                SnapshotCommand,
+                AccessCommand,
+                LevelCommand {
     /**
      * What this makes of a state. Pure; a refusal leaves the state as it is.
      *
@@ -84,4 +91,9 @@ public sealed interface MetaCommand
      *     one
      */
     MetaTransition apply(MetaState state, ClusterImage image);
+
+    /** The level that must be in force before a leader logs this. Apply never asks for it. */
+    default int level() {
+        return 0;
+    }
 }

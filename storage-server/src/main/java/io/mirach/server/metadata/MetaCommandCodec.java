@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.ObjectReader;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
+import io.mirach.raft.NewerFormatException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufInputStream;
 import io.netty.buffer.Unpooled;
@@ -20,11 +21,6 @@ import java.io.InputStream;
  * replica does not fully understand it must not apply, so unknown fields are refused.
  */
 public final class MetaCommandCodec {
-    /**
-     * Grows with the commands that there are, so that none is logged that a member of the meta
-     * group cannot read: it would end there. 1: {@code relocate-node} and {@code remove-gateway}.
-     */
-    public static final int LEVEL = 1;
 
     private static final int FORMAT = 2;
     private static final ObjectReader READER =
@@ -92,12 +88,12 @@ public final class MetaCommandCodec {
 
     /**
      * Reads a command; borrows {@code entry} and moves its reader index. Fails with
-     * IllegalStateException: an entry that this build cannot read must stop the replica.
+     * NewerFormatException: an entry that this build cannot read must stop the replica.
      */
     public static MetaCommand decode(ByteBuf entry) {
         int format = entry.readUnsignedByte();
         if (format != FORMAT) {
-            throw new IllegalStateException(
+            throw new NewerFormatException(
                     "the meta log holds a command of format "
                             + format
                             + "; this build reads format "
@@ -107,7 +103,7 @@ public final class MetaCommandCodec {
         try (InputStream json = new ByteBufInputStream(entry)) {
             return READER.readValue(json);
         } catch (IOException e) {
-            throw new IllegalStateException(
+            throw new NewerFormatException(
                     "the meta log holds a command that this build cannot read, so a newer release"
                             + " has to be started here: "
                             + e.getMessage(),

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Gateway;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
@@ -16,6 +17,7 @@ import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.cluster.ClusterDelta;
+import io.mirach.raft.NewerFormatException;
 import io.mirach.server.store.MetaStore;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -34,6 +36,7 @@ import java.util.function.Consumer;
  * <pre>
  * state                format, counters, map version, cluster id, meta group and its members
  * node/NAME  group/ID  volume/ID  access/VOLUME-ID  gateway/NAME
+ * level                from the first raise on
  * </pre>
  *
  * Values are JSON.
@@ -41,6 +44,7 @@ import java.util.function.Consumer;
 final class MetaRecords {
     private static final int FORMAT = 2;
     private static final String STATE = "state";
+    private static final String LEVEL = "level";
 
     /** The record under {@code state}. */
     private record Head(
@@ -73,6 +77,9 @@ final class MetaRecords {
             return new Changes(puts, deletes);
         }
         puts.put(STATE, json(Head.of(to)));
+        if (!from.level().equals(to.level())) {
+            puts.put(LEVEL, json(to.level()));
+        }
         to.image()
                 .ifPresent(
                         image -> {
@@ -131,7 +138,7 @@ final class MetaRecords {
         records.accept(
                 (key, value) -> {
                     switch (key.replaceFirst("/.*", "")) {
-                        case STATE -> heads.put(key, value);
+                        case STATE, LEVEL -> heads.put(key, value);
                         case "node" -> {
                             StorageNode node = read(value, StorageNode.class);
                             nodes.put(node.name(), node);
@@ -157,7 +164,7 @@ final class MetaRecords {
                             projects.put(project.name(), project);
                         }
                         default ->
-                                throw new IllegalStateException(
+                                throw new NewerFormatException(
                                         "the meta store holds a record '"
                                                 + key
                                                 + "' that this build does not know");
@@ -182,14 +189,18 @@ final class MetaRecords {
                                                 access,
                                                 gateways,
                                                 projects));
-        return new MetaState(image, head.counters());
+        ClusterLevel level =
+                heads.containsKey(LEVEL)
+                        ? read(heads.get(LEVEL), ClusterLevel.class)
+                        : ClusterLevel.FIRST;
+        return new MetaState(image, head.counters(), level);
     }
 
     private static Head readHead(byte[] value) {
         try {
             JsonNode tree = Json.mapper().readTree(value);
             if (!(tree instanceof ObjectNode) || tree.path("format").asInt() != FORMAT) {
-                throw new IllegalStateException(
+                throw new NewerFormatException(
                         "the meta store has format "
                                 + tree.path("format")
                                 + "; this build reads format "

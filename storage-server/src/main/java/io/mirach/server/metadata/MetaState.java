@@ -1,6 +1,7 @@
 package io.mirach.server.metadata;
 
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -9,8 +10,9 @@ import java.util.Optional;
  *
  * @param image empty until the cluster is formed
  * @param counters the ids to draw next
+ * @param level beside the map, never in it: older releases read maps
  */
-public record MetaState(Optional<ClusterImage> image, Counters counters) {
+public record MetaState(Optional<ClusterImage> image, Counters counters, ClusterLevel level) {
     /**
      * Ids are drawn from here and never used again.
      *
@@ -37,11 +39,21 @@ public record MetaState(Optional<ClusterImage> image, Counters counters) {
         }
     }
 
-    public static final MetaState EMPTY = new MetaState(Optional.empty(), Counters.FIRST);
+    public static final MetaState EMPTY =
+            new MetaState(Optional.empty(), Counters.FIRST, ClusterLevel.FIRST);
 
     public MetaState {
         Objects.requireNonNull(image, "image");
         Objects.requireNonNull(counters, "counters");
+        Objects.requireNonNull(level, "level");
+    }
+
+    MetaState with(ClusterImage next, Counters nextCounters) {
+        return new MetaState(Optional.of(next), nextCounters, level);
+    }
+
+    MetaState with(ClusterLevel next) {
+        return new MetaState(image, counters, next);
     }
 
     long version() {

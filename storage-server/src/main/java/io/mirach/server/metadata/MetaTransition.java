@@ -21,13 +21,13 @@ public record MetaTransition(MetaState next, MetaReply reply) {
         return command.apply(state, image.get());
     }
 
-    static MetaTransition to(ClusterImage image, MetaState.Counters counters, long id) {
-        return new MetaTransition(
-                new MetaState(Optional.of(image), counters), MetaReply.ok(image.version(), id));
+    static MetaTransition to(
+            MetaState before, ClusterImage image, MetaState.Counters counters, long id) {
+        return new MetaTransition(before.with(image, counters), MetaReply.ok(image.version(), id));
     }
 
     static MetaTransition to(MetaState before, ClusterImage image) {
-        return to(image, before.counters(), 0);
+        return to(before, image, before.counters(), 0);
     }
 
     /** Nothing to do: it is so already. */

@@ -24,6 +24,9 @@ public final class MetadataStateMachine implements ReplicatedStateMachine<MetaRe
         /** A newer map is applied. On the apply thread, in order of versions. */
         void applied(ClusterImage image);
 
+        /** The state as of the newest entry; told before its maps, and before its replies. */
+        default void reached(MetaState state) {}
+
         /** This replica began or ceased to lead, or knows another leader. */
         void roleChanged(RoleChange change);
     }
@@ -47,6 +50,7 @@ public final class MetadataStateMachine implements ReplicatedStateMachine<MetaRe
         this.store = store;
         this.listener = listener;
         this.applied = new Applied(MetaRecords.load(store), store.appliedPosition());
+        listener.reached(state());
         image().ifPresent(listener::applied);
     }
 
@@ -93,6 +97,7 @@ public final class MetadataStateMachine implements ReplicatedStateMachine<MetaRe
         long known = state().version();
         store.replace(copy.records(), copy.position());
         applied = new Applied(next, copy.position());
+        listener.reached(next);
         imported = Optional.empty();
         LOG.info("the cluster map is as of entry {} now, from another replica", copy.position());
         next.image().filter(image -> image.version() > known).ifPresent(listener::applied);
@@ -126,6 +131,7 @@ public final class MetadataStateMachine implements ReplicatedStateMachine<MetaRe
         MetaRecords.Changes changes = MetaRecords.between(before, after);
         store.commit(changes.puts(), changes.deletes(), position);
         applied = new Applied(after, position);
+        listener.reached(after);
         images.forEach(listener::applied);
         return replies;
     }

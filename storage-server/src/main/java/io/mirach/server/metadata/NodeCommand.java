@@ -40,6 +40,11 @@ public sealed interface NodeCommand extends MetaCommand {
     /** The same, and its data dirs are at other Raft addresses. */
     record RelocateNode(StorageNode node) implements NodeCommand {
         @Override
+        public int level() {
+            return 1;
+        }
+
+        @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return NodeChanges.relocate(state, image, node);
         }
@@ -95,6 +100,11 @@ public sealed interface NodeCommand extends MetaCommand {
 
     /** A gateway that holds no volume, and has no order to offer one, is forgotten. */
     record RemoveGateway(String name) implements NodeCommand {
+        @Override
+        public int level() {
+            return 1;
+        }
+
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return MembershipChanges.removeGateway(state, image, name);

@@ -98,7 +98,7 @@ final class SnapshotChanges {
         }
         return changed.isEmpty()
                 ? MetaTransition.refuse(state, ErrorCode.INVALID_ARGUMENT, "no volume is named")
-                : MetaTransition.to(ImageEdit.put(image, changed.values()), counters, set);
+                : MetaTransition.to(state, ImageEdit.put(image, changed.values()), counters, set);
     }
 
     /**
@@ -169,6 +169,7 @@ final class SnapshotChanges {
         MetaState.Counters counters = state.counters();
         LayerId newHead = new LayerId(counters.nextLayer());
         return MetaTransition.to(
+                state,
                 ImageEdit.put(image, sealing(volume, snapshot, head, newHead, newHeadBase)),
                 counters.afterLayer(),
                 snapshot.id());

@@ -56,7 +56,7 @@ final class VolumeChanges {
             return MetaTransition.refuse(state, ErrorCode.INVALID_ARGUMENT, e.getMessage());
         }
         return MetaTransition.to(
-                ImageEdit.put(image, volume), counters.afterVolume(), volume.id().value());
+                state, ImageEdit.put(image, volume), counters.afterVolume(), volume.id().value());
     }
 
     static MetaTransition setStrictReads(

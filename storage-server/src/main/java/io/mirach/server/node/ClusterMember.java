@@ -17,6 +17,8 @@ import io.mirach.server.admin.LeaderForwarding;
 import io.mirach.server.cluster.ClusterMap;
 import io.mirach.server.cluster.MapFollowing;
 import io.mirach.server.cluster.MetaGroup;
+import io.mirach.server.metadata.LevelCommand;
+import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaReply;
 import io.mirach.server.metadata.NodeCommand;
 import io.mirach.server.store.StoreMemory;
@@ -33,6 +35,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -99,7 +102,7 @@ public final class ClusterMember implements AutoCloseable {
 
         DiskUsage usage = new DiskUsage(identity.dirs(), hosted::room, hosted::syncTime);
         this.heartbeats =
-                new Heartbeats(self, hosted, usage, replicas.backfills(), meta, map::image);
+                new Heartbeats(identity, hosted, usage, replicas.backfills(), meta, map::image);
         this.admin = metaServices.admin(heartbeats::lastAnswer);
         this.forwarding =
                 new LeaderForwarding(
@@ -193,8 +196,19 @@ public final class ClusterMember implements AutoCloseable {
 
     /** Logs the first map and waits until it is known here. */
     void form(NodeCommand.FormCluster form) {
-        await(meta.change(form, FORM_TIMEOUT).thenApply(MetaReply::orThrow));
+        log(form);
+        // All nodes of a new cluster were given the same level with their identities.
+        int level = identity.level();
+        if (level > 0) {
+            Set<UUID> dirs = LevelCommand.dataDirs(form.nodes());
+            log(new LevelCommand.Raising(level, dirs));
+            log(new LevelCommand.Raised(level, dirs));
+        }
         await(links.map().await(image -> image.version() > 0, FORM_TIMEOUT.toMillis()));
+    }
+
+    private void log(MetaCommand command) {
+        await(meta.change(command, FORM_TIMEOUT).thenApply(MetaReply::orThrow));
     }
 
     private static void await(CompletableFuture<?> done) {

@@ -1,8 +1,10 @@
 package io.mirach.server.node;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.admin.NodeInitRequest.MetaMember;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 
 /**
@@ -13,6 +15,7 @@ import java.util.UUID;
  * @param node the node that it belongs to
  * @param metaMembers the meta group's first members: where to ask for the cluster map when nothing
  *     newer is known
+ * @param needs in format 2 only
  */
 record DirIdentity(
         int format,
@@ -20,8 +23,11 @@ record DirIdentity(
         UUID dirId,
         String node,
         UUID metaGroupId,
-        List<MetaMember> metaMembers) {
+        List<MetaMember> metaMembers,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Needs> needs) {
     static final int FORMAT = 1;
+    // Releases of level 0 refuse it.
+    static final int FORMAT_WITH_LEVEL = 2;
 
     DirIdentity {
         Objects.requireNonNull(clusterId, "clusterId");
@@ -29,6 +35,42 @@ record DirIdentity(
         Objects.requireNonNull(node, "node");
         Objects.requireNonNull(metaGroupId, "metaGroupId");
         metaMembers = List.copyOf(metaMembers);
+    }
+
+    /** At level 0. */
+    DirIdentity(
+            int format,
+            UUID clusterId,
+            UUID dirId,
+            String node,
+            UUID metaGroupId,
+            List<MetaMember> metaMembers) {
+        this(format, clusterId, dirId, node, metaGroupId, metaMembers, Optional.empty());
+    }
+
+    /**
+     * What a release must be able to do before it touches the dir. Later formats keep this field.
+     *
+     * @param release one that can: the one that wrote it
+     */
+    record Needs(int level, String release) {}
+
+    int level() {
+        return needs.map(Needs::level).orElse(0);
+    }
+
+    /** No change if it needs as much already. */
+    DirIdentity raised(int level, String release) {
+        return level <= level()
+                ? this
+                : new DirIdentity(
+                        FORMAT_WITH_LEVEL,
+                        clusterId,
+                        dirId,
+                        node,
+                        metaGroupId,
+                        metaMembers,
+                        Optional.of(new Needs(level, release)));
     }
 
     /** Whether both are the same dir of the same cluster, whoever formed the meta group then. */

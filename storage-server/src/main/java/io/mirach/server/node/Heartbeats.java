@@ -1,8 +1,10 @@
 package io.mirach.server.node;
 
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.StorageNode;
 import io.mirach.protocol.JsonBody;
+import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.server.cluster.HeartbeatReply;
 import io.mirach.server.cluster.MetaGroup;
@@ -34,6 +36,7 @@ final class Heartbeats {
     /** What the leader said, and when. */
     private record Answer(HeartbeatReply reply, long atNanos) {}
 
+    private final NodeIdentity identity;
     private final StorageNode self;
     private final HostedGroups groups;
     private final DiskUsage usage;
@@ -47,13 +50,14 @@ final class Heartbeats {
     private int beats;
 
     Heartbeats(
-            StorageNode self,
+            NodeIdentity identity,
             HostedGroups groups,
             DiskUsage usage,
             Backfills backfills,
             MetaGroup meta,
             Supplier<ClusterImage> map) {
-        this.self = self;
+        this.identity = identity;
+        this.self = identity.asStorageNode();
         this.groups = groups;
         this.usage = usage;
         this.backfills = backfills;
@@ -110,6 +114,7 @@ final class Heartbeats {
 
     private void tick() {
         try {
+            noteLevel();
             usage.measure(beats++ % BEATS_PER_FOLDER_SIZE == 0);
             if (underWay.compareAndSet(false, true)) {
                 beat(DEADLINE).whenComplete((answer, failure) -> ended(failure));
@@ -118,6 +123,15 @@ final class Heartbeats {
             // A task that throws is not run again.
             underWay.set(false);
             LOG.error("heartbeat failed", e);
+        }
+    }
+
+    /** A node that cannot note it holds up the raise, and serves on. */
+    private void noteLevel() {
+        try {
+            lastAnswer().ifPresent(reply -> identity.raise(reply.requiredLevel().orElse(0)));
+        } catch (MirachException e) {
+            LOG.error("This node cannot take the cluster's level: {}", e.getMessage());
         }
     }
 
@@ -132,7 +146,13 @@ final class Heartbeats {
     /** Beats now; completes with the leader's answer, which says who leads. */
     private CompletableFuture<HeartbeatReply> beat(Duration deadline) {
         NodeHeartbeat heartbeat =
-                new NodeHeartbeat(self, usage.latest(), groups.reports(), backfills.progress());
+                new NodeHeartbeat(
+                        self,
+                        usage.latest(),
+                        groups.reports(),
+                        backfills.progress(),
+                        Optional.of(
+                                new NodeHeartbeat.Levels(ClusterLevel.NEWEST, identity.level())));
         watch.replicas(heartbeat.replicas(), map.get());
         return meta.call(Opcode.HEARTBEAT, heartbeat, deadline)
                 .thenApply(body -> JsonBody.decode(body, HeartbeatReply.class))

@@ -32,6 +32,8 @@ final class InitPlanner {
         List<StorageNode> metaNodes = ReplicaPlacement.metaMembers(nodes.values(), self);
         List<NodeInitRequest.MetaMember> metaMembers =
                 metaNodes.stream().map(InitPlanner::metaMember).toList();
+        int level =
+                views.values().stream().mapToInt(view -> view.level().orElse(0)).min().orElse(0);
         UUID clusterId = ids.get();
         UUID metaGroupId = ids.get();
         List<InitPlan.PlannedNode> planned = new ArrayList<>();
@@ -47,7 +49,8 @@ final class InitPlanner {
                                                 nodes.get(view.name()).dataDirs().stream()
                                                         .map(DataDir::id)
                                                         .toList(),
-                                                metaMembers),
+                                                metaMembers,
+                                                level),
                                         false)));
         int groupCount =
                 placementGroups > 0

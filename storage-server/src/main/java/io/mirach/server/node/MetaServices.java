@@ -18,6 +18,7 @@ import io.mirach.server.maintenance.Certification;
 import io.mirach.server.maintenance.MissedDeletions;
 import io.mirach.server.maintenance.Scrubs;
 import io.mirach.server.maintenance.Verification;
+import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.MetadataStateMachine;
 import io.mirach.server.reconcile.GroupSteps;
 import io.mirach.server.reconcile.Reconciler;
@@ -135,8 +136,14 @@ final class MetaServices implements MetadataStateMachine.Listener {
     }
 
     @Override
+    public void reached(MetaState state) {
+        meta.reached(state);
+    }
+
+    @Override
     public void roleChanged(RoleChange change) {
         if (leadership.roleChanged(change)) {
+            service.upgrade().forgetClients();
             reconciler.wake();
         }
     }

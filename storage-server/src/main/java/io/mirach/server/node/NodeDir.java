@@ -2,6 +2,7 @@ package io.mirach.server.node;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.mirach.model.ClusterLevel;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
@@ -98,15 +99,7 @@ public final class NodeDir implements AutoCloseable {
         DirIdentity read;
         try {
             JsonNode tree = Json.mapper().readTree(Files.readAllBytes(file));
-            if (tree.path("format").asInt() != DirIdentity.FORMAT) {
-                throw new MirachException(
-                        ErrorCode.UNSUPPORTED_VERSION,
-                        file
-                                + " has format "
-                                + tree.path("format")
-                                + "; this build reads format "
-                                + DirIdentity.FORMAT);
-            }
+            requireReadable(file, tree);
             read = Json.mapper().treeToValue(tree, DirIdentity.class);
         } catch (JsonProcessingException e) {
             throw new MirachException(
@@ -125,6 +118,33 @@ public final class NodeDir implements AutoCloseable {
                     .withRemedy("correct name or data-dirs in the configuration");
         }
         return Optional.of(read);
+    }
+
+    private static void requireReadable(Path file, JsonNode identity) {
+        int format = identity.path("format").asInt();
+        JsonNode needs = identity.path("needs");
+        if (needs.path("level").asInt() > ClusterLevel.NEWEST) {
+            throw new MirachException(
+                            ErrorCode.UNSUPPORTED_VERSION,
+                            file
+                                    + " is at level "
+                                    + needs.path("level")
+                                    + "; this release works up to level "
+                                    + ClusterLevel.NEWEST)
+                    .withRemedy(
+                            "start Mirach "
+                                    + needs.path("release").asText()
+                                    + " or newer here; nothing was changed");
+        }
+        if (format != (needs.isObject() ? DirIdentity.FORMAT_WITH_LEVEL : DirIdentity.FORMAT)) {
+            throw new MirachException(
+                            ErrorCode.UNSUPPORTED_VERSION,
+                            file
+                                    + " has format "
+                                    + identity.path("format")
+                                    + ", in a form that this release does not know")
+                    .withRemedy("start the release that the other nodes run; nothing was changed");
+        }
     }
 
     /** Data without an identity must never be taken for a new, empty dir. */
@@ -165,7 +185,7 @@ public final class NodeDir implements AutoCloseable {
         return identity.isEmpty() && Files.exists(path.resolve(IDENTITY_FILE));
     }
 
-    /** Makes the dir a member of a cluster, durably. */
+    /** Makes the dir a member of a cluster, or raises its level; durably. */
     synchronized void initialise(DirIdentity given) {
         try {
             writeDurably(IDENTITY_FILE, Json.mapper().writeValueAsBytes(given));

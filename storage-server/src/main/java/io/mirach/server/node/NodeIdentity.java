@@ -5,6 +5,7 @@ import io.mirach.admin.NodeInitRequest;
 import io.mirach.admin.NodeInitRequest.MetaMember;
 import io.mirach.admin.NodeView;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
 import io.mirach.model.Replica;
 import io.mirach.model.ReplicaSet;
@@ -124,6 +125,8 @@ final class NodeIdentity implements AutoCloseable {
 
     /** The same request again changes nothing; ALREADY_INITIALISED if another one was before. */
     synchronized void initialise(NodeInitRequest request) {
+        int level = request.level().orElse(0);
+        requireAble(level);
         if (request.dataDirIds().size() != dirs.size()) {
             throw new MirachException(
                     ErrorCode.INVALID_ARGUMENT,
@@ -140,8 +143,43 @@ final class NodeIdentity implements AutoCloseable {
         }
         for (int i = 0; i < dirs.size(); i++) {
             if (dirs.get(i).identity().isEmpty()) {
-                dirs.get(i).initialise(identityOf(request, i));
+                dirs.get(i).initialise(identityOf(request, i).raised(level, VERSION));
             }
+        }
+        raise(level);
+    }
+
+    /** The level that all data dirs ask of a release. They belong to a cluster. */
+    int level() {
+        return dirs.stream()
+                .mapToInt(dir -> dir.identity().orElseThrow().level())
+                .min()
+                .orElseThrow();
+    }
+
+    /** Keeps releases below a level out of all data dirs, for good. Blocks if that is news. */
+    synchronized void raise(int level) {
+        requireAble(level);
+        for (NodeDir dir : dirs) {
+            DirIdentity known = dir.identity().orElseThrow();
+            if (known.level() < level) {
+                dir.initialise(known.raised(level, VERSION));
+                LOG.info("data dir {} needs a release of level {} from now on", dir.path(), level);
+            }
+        }
+    }
+
+    private void requireAble(int level) {
+        if (level > ClusterLevel.NEWEST) {
+            throw new MirachException(
+                            ErrorCode.UNSUPPORTED_VERSION,
+                            "the cluster needs level "
+                                    + level
+                                    + "; node '"
+                                    + config.name()
+                                    + "' works up to level "
+                                    + ClusterLevel.NEWEST)
+                    .withRemedy("install the release that the other nodes run");
         }
     }
 

@@ -3,12 +3,15 @@ package io.mirach.server.node;
 import io.mirach.cli.ExitCode;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.client.transport.OwnAddresses;
+import io.mirach.model.ClusterLevel;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.raft.NewerFormatException;
 import io.mirach.server.store.failure.StoreException;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -57,7 +60,7 @@ final class NodeStartCommand implements Callable<Integer> {
                         .distinct()
                         .toList(),
                 OwnAddresses.LIMIT);
-        CompletableFuture<String> failure = new CompletableFuture<>();
+        CompletableFuture<MirachException> failure = new CompletableFuture<>();
         NodeProcess node = start(read, failure);
         Thread stop = stopAtSignal(node);
         while (!failed(failure)) {
@@ -72,13 +75,14 @@ final class NodeStartCommand implements Callable<Integer> {
                 stop = stopAtSignal(node);
             }
         }
-        String why = failure.join();
+        MirachException why = failure.join();
         if (!unlessStopping(stop)) {
             return ExitCode.FAILED.number();
         }
         PrintWriter err = spec.commandLine().getErr();
-        err.println("error: " + ErrorCode.INTERNAL + ": node '" + read.name() + "' ends: " + why);
-        err.println("remedy: " + remedy(why));
+        err.println(
+                "error: " + why.code() + ": node '" + read.name() + "' ends: " + why.getMessage());
+        err.println("remedy: " + why.remedy());
         err.flush();
         // Not closed: after a failed fsync nothing that this process writes is to be trusted, and
         // the disk may hang. To the others, and at the next start, it is as kill -9.
@@ -86,17 +90,42 @@ final class NodeStartCommand implements Callable<Integer> {
         return ExitCode.NODE_FAILED.number();
     }
 
-    private NodeProcess start(NodeConfig read, CompletableFuture<String> failure) {
+    private NodeProcess start(NodeConfig read, CompletableFuture<MirachException> failure) {
         try {
-            return NodeProcess.start(
-                    read, (what, cause) -> failure.complete(what + ": " + rootOf(cause)));
+            return NodeProcess.start(read, (what, cause) -> failure.complete(ending(what, cause)));
         } catch (IOException | StoreException e) {
+            Optional<MirachException> newer =
+                    ofNewerRelease("node '" + read.name() + "' cannot start", e);
+            if (newer.isPresent()) {
+                throw newer.get();
+            }
             throw new MirachException(
                             ErrorCode.INVALID_CONFIG,
                             "node '" + read.name() + "' cannot start: " + e.getMessage(),
                             e)
                     .withRemedy(remedyAtStart(e, read.httpAddress(), config));
         }
+    }
+
+    static MirachException ending(String what, Throwable cause) {
+        String why = what + ": " + rootOf(cause);
+        return ofNewerRelease(what, cause)
+                .orElseGet(
+                        () -> new MirachException(ErrorCode.INTERNAL, why).withRemedy(remedy(why)));
+    }
+
+    private static Optional<MirachException> ofNewerRelease(String what, Throwable failure) {
+        return NewerFormatException.in(failure)
+                .map(
+                        newer ->
+                                new MirachException(
+                                                ErrorCode.UNSUPPORTED_VERSION,
+                                                what + ": " + newer.getMessage(),
+                                                failure)
+                                        .withRemedy(
+                                                "start a release that works above level "
+                                                        + ClusterLevel.NEWEST
+                                                        + ", as the other nodes run; nothing is damaged"));
     }
 
     private static Thread stopAtSignal(NodeProcess node) {
@@ -122,7 +151,8 @@ final class NodeStartCommand implements Callable<Integer> {
     }
 
     /** Waits for a moment. */
-    private static boolean failed(CompletableFuture<String> failure) throws InterruptedException {
+    private static boolean failed(CompletableFuture<MirachException> failure)
+            throws InterruptedException {
         try {
             failure.get(DISK_LOOK_SECONDS, TimeUnit.SECONDS);
             return true;

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import io.mirach.protocol.Json;
 import io.mirach.raft.DurableFiles;
 import io.mirach.raft.LogPosition;
+import io.mirach.raft.NewerFormatException;
 import io.mirach.server.store.failure.StoreException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -60,11 +61,13 @@ final class GroupFamilies {
             Content content = Json.mapper().readValue(Files.readAllBytes(file), Content.class);
             if (content.format() != FORMAT) {
                 throw new StoreException(
-                        file
-                                + " has format "
-                                + content.format()
-                                + "; this release reads "
-                                + FORMAT);
+                        "unknown file",
+                        new NewerFormatException(
+                                file
+                                        + " has format "
+                                        + content.format()
+                                        + "; this release reads "
+                                        + FORMAT));
             }
             current = content.current();
             imports = content.imports();

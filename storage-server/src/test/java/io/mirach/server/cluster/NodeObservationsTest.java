@@ -17,7 +17,6 @@ import io.mirach.server.placement.LeaderView;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -88,20 +87,6 @@ class NodeObservationsTest {
         heard(known);
         heard(moved);
         assertThat(seen.hasLeft(known)).isFalse();
-    }
-
-    @Test
-    void membersOfTheMetaGroupThatSayNothingOfTheirLogAreOfAnOlderRelease() {
-        heard(MetaFixtures.node(1));
-        assertThat(seen.memberOfOlderRelease(image)).isEmpty();
-        seen.heard(
-                new NodeHeartbeat(
-                        MetaFixtures.node(2),
-                        List.of(),
-                        List.of(),
-                        List.of(),
-                        OptionalInt.empty()));
-        assertThat(seen.memberOfOlderRelease(image)).contains("node-2");
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.mirach.server.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mirach.model.ClusterLevel;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.IOException;
@@ -35,6 +36,36 @@ class NodeDirTest {
         try (NodeDir dir = NodeDir.open(folder, "node-1")) {
             assertThat(dir.identity()).contains(IDENTITY);
         }
+    }
+
+    @Test
+    void onlyARaiseAddsToWhatTheFirstReleaseWrote() throws IOException {
+        Path file = folder.resolve("mirach-dir.json");
+        try (NodeDir dir = NodeDir.open(folder, "node-1")) {
+            dir.initialise(IDENTITY.raised(0, "0.2"));
+            assertThat(Files.readString(file))
+                    .startsWith("{\"format\":1,")
+                    .endsWith("\"metaMembers\":[]}");
+            dir.initialise(IDENTITY.raised(1, "0.2"));
+            assertThat(Files.readString(file)).startsWith("{\"format\":2,");
+        }
+        try (NodeDir dir = NodeDir.open(folder, "node-1")) {
+            assertThat(dir.identity().orElseThrow().level()).isEqualTo(1);
+        }
+    }
+
+    @Test
+    void aDirOfAHigherLevelNamesTheReleaseThatItNeeds() {
+        try (NodeDir dir = NodeDir.open(folder, "node-1")) {
+            dir.initialise(IDENTITY.raised(ClusterLevel.NEWEST + 1, "9.4"));
+        }
+        assertThatThrownBy(() -> NodeDir.open(folder, "node-1"))
+                .isInstanceOfSatisfying(
+                        MirachException.class,
+                        e -> {
+                            assertThat(e.code()).isEqualTo(ErrorCode.UNSUPPORTED_VERSION);
+                            assertThat(e.remedy()).contains("Mirach 9.4 or newer");
+                        });
     }
 
     @Test

@@ -2,16 +2,25 @@ package io.mirach.server.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.mirach.client.transport.NodeAddress;
+import io.mirach.model.ClusterLevel;
+import io.mirach.model.LayerId;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.server.metadata.MetaCommandCodec;
 import io.mirach.server.store.ChunkStores;
 import io.mirach.server.store.StoreConfig;
 import io.mirach.server.store.StoreMemory;
 import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.failure.StoreFailureListener;
+import io.mirach.server.store.format.LayerRecord;
+import io.netty.buffer.Unpooled;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -19,6 +28,34 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
 class NodeStartCommandTest {
+    @Test
+    void whatANewerReleaseWroteIsNoFaultOfTheDisk() {
+        List<Throwable> failures =
+                List.of(
+                        catchThrowable(
+                                () ->
+                                        MetaCommandCodec.decode(
+                                                Unpooled.copiedBuffer(
+                                                        "\2{\"command\": \"split\"}",
+                                                        StandardCharsets.UTF_8))),
+                        catchThrowable(
+                                () -> MetaCommandCodec.decode(Unpooled.buffer().writeByte(9))),
+                        catchThrowable(
+                                () ->
+                                        LayerRecord.decode(
+                                                new LayerId(1), Unpooled.buffer().writeByte(9))));
+        assertThat(failures)
+                .map(failure -> NodeStartCommand.ending("Entry 7", failure))
+                .allSatisfy(
+                        told -> {
+                            assertThat(told.code()).isEqualTo(ErrorCode.UNSUPPORTED_VERSION);
+                            assertThat(told.remedy())
+                                    .contains("above level " + ClusterLevel.NEWEST);
+                        });
+        assertThat(NodeStartCommand.ending("Entry 7", new IOException("bad disk")).code())
+                .isEqualTo(ErrorCode.INTERNAL);
+    }
+
     @Test
     void remedyOfAFullDiskIsRoomAndThatOfABrokenOneIsInTheSystemsLog() {
         assertThat(NodeStartCommand.remedy("The log could not be written: No space left on device"))

@@ -180,7 +180,9 @@ final class PeerServer {
                                                     request.getServerRequest(),
                                                     () -> notice(request)));
                 }
-                default -> throw new ProtocolException("an unknown kind of request: " + kind);
+                // Of a newer release. The connection carries other groups, too.
+                default ->
+                        fail(call, new ProtocolException("UNSUPPORTED kind of request: " + kind));
             }
         }
 

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.mirach.raft.LoopbackPorts;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -226,6 +228,32 @@ class PeerRpcTest {
             socket.setSoTimeout(5000);
             socket.getOutputStream().write(bytes);
             return socket.getInputStream().readAllBytes().length < 200;
+        }
+    }
+
+    @Test
+    void requestsOfANewerReleaseAreRefusedOnAConnectionThatStays() throws IOException {
+        int port = LoopbackPorts.findFree(1);
+        rpc(answerer, port);
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+            socket.setSoTimeout(30_000);
+            DataInputStream in = new DataInputStream(socket.getInputStream());
+            send(socket, PeerFrame.hello(ByteBufAllocator.DEFAULT, asker, answerer));
+            assertThat(in.readNBytes(in.readInt())).startsWith(PeerFrame.WELCOME);
+            for (long call = 1; call <= 2; call++) {
+                send(socket, PeerFrame.text(ByteBufAllocator.DEFAULT, (byte) 0x1f, call, ""));
+                byte[] reply = in.readNBytes(in.readInt());
+                assertThat(reply).startsWith(PeerFrame.FAILED);
+                assertThat(PeerFrame.text(reply)).contains("UNSUPPORTED");
+            }
+        }
+    }
+
+    private static void send(Socket socket, ByteBuf frame) throws IOException {
+        try {
+            frame.readBytes(socket.getOutputStream(), frame.readableBytes());
+        } finally {
+            frame.release();
         }
     }
 

@@ -1,5 +1,6 @@
 package io.mirach.server.store.format;
 
+import io.mirach.raft.NewerFormatException;
 import io.mirach.server.store.failure.StoreException;
 import io.netty.buffer.ByteBuf;
 import java.util.function.Function;
@@ -14,7 +15,13 @@ public final class RecordFormat {
             int found = in.readUnsignedByte();
             if (found != version) {
                 throw new StoreException(
-                        what + " record of format " + found + "; this release reads " + version);
+                        "unknown record",
+                        new NewerFormatException(
+                                what
+                                        + " record of format "
+                                        + found
+                                        + "; this release reads "
+                                        + version));
             }
             T record = decoder.apply(in);
             if (in.isReadable()) {

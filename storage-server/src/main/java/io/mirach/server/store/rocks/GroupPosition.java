@@ -1,6 +1,7 @@
 package io.mirach.server.store.rocks;
 
 import io.mirach.raft.LogPosition;
+import io.mirach.raft.NewerFormatException;
 import io.mirach.server.store.failure.StoreException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicLong;
@@ -89,6 +90,12 @@ public final class GroupPosition {
     public static LogPosition decode(String name, byte[] value) {
         if (value == null) {
             return LogPosition.NONE;
+        }
+        if (value[0] > FORMAT) {
+            throw new StoreException(
+                    "unknown record in " + name,
+                    new NewerFormatException(
+                            "position of format " + value[0] + "; this release reads " + FORMAT));
         }
         if (value.length != ENCODED_BYTES || value[0] != FORMAT) {
             throw new StoreException(

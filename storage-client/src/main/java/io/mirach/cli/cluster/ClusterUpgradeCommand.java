@@ -1,0 +1,79 @@
+package io.mirach.cli.cluster;
+
+import io.mirach.admin.AdminCall;
+import io.mirach.admin.AdminClient;
+import io.mirach.admin.Routes;
+import io.mirach.admin.StatusView;
+import io.mirach.admin.UpgradeView;
+import io.mirach.cli.ChangeCommand;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.List;
+import picocli.CommandLine.Command;
+
+/** {@code mirach cluster upgrade}. */
+@Command(
+        name = "upgrade",
+        description = {
+            "Raise the cluster's level, once all nodes and gateways run the new release.",
+            "Until then you can go back to the old release. Afterwards you cannot, and the new"
+                    + " features are available. Clients notice nothing. See docs/upgrade.md."
+        },
+        footer = {
+            "",
+            "Examples:",
+            "  mirach cluster upgrade --dry-run",
+            "  mirach cluster upgrade"
+        })
+final class ClusterUpgradeCommand extends ChangeCommand {
+    private static final Duration LIMIT = Duration.ofSeconds(60);
+
+    @Override
+    protected List<AdminCall> requests() {
+        return List.of(AdminCall.post(Routes.CLUSTER_UPGRADE));
+    }
+
+    private static UpgradeView look(AdminClient client) {
+        StatusView status = client.status();
+        return status.upgrade()
+                .orElseThrow(
+                        () ->
+                                new MirachException(
+                                                ErrorCode.CONFLICT,
+                                                "node "
+                                                        + status.metaLeader().orElse("?")
+                                                        + " runs an older release")
+                                        .withRemedy(
+                                                "run the new release on all nodes and gateways, and repeat this"));
+    }
+
+    @Override
+    protected String check(AdminClient client) {
+        UpgradeView view = look(client);
+        view.requireReady();
+        return view.upToDate()
+                ? "leave the cluster at level " + view.level()
+                : "raise the cluster from level " + view.level() + " to " + view.newestLevel();
+    }
+
+    @Override
+    protected void change(AdminClient client, PrintWriter out) throws InterruptedException {
+        UpgradeView view = look(client);
+        if (!view.upToDate()) {
+            client.upgrade();
+            view =
+                    progress()
+                            .watch(
+                                    () -> look(client),
+                                    UpgradeView::upToDate,
+                                    v -> "level " + v.summary(),
+                                    LIMIT);
+        }
+        if (!view.upToDate()) {
+            throw timedOut("not all nodes took the new level", LIMIT);
+        }
+        out.println("the cluster is at level " + view.level());
+    }
+}

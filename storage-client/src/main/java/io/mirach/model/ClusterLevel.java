@@ -1,0 +1,31 @@
+package io.mirach.model;
+
+import java.util.OptionalInt;
+
+/**
+ * Which formats a cluster may use. All that an older release cannot read belongs to a level, and
+ * nobody logs, stores or forwards it below that level. {@code docs/internals/versions.md} lists
+ * what each level has.
+ *
+ * @param inForce what may be used
+ * @param required what a program needs to take part; higher than {@code inForce} during a raise
+ */
+public record ClusterLevel(int inForce, int required) {
+    /** The highest level that this build can work at. It works at all lower ones, too. */
+    public static final int NEWEST = 1;
+
+    /** As programs tell it in their messages. Those of level 0 tell nothing. */
+    public static final OptionalInt TOLD = OptionalInt.of(NEWEST);
+
+    public static final ClusterLevel FIRST = new ClusterLevel(0, 0);
+
+    public ClusterLevel {
+        if (inForce < 0 || required < inForce) {
+            throw new IllegalArgumentException("level " + inForce + ", raised to " + required);
+        }
+    }
+
+    public boolean beingRaised() {
+        return required > inForce;
+    }
+}
