@@ -10,8 +10,7 @@ import java.util.Set;
 
 /**
  * A sector of a block in a leader's store cannot be read. The node must go on, and the block be
- * repaired from the other replicas. Only {@code .blob} files are hit: a node that cannot read the
- * end of an {@code .sst} file does not start, and has to be replaced.
+ * repaired from the other replicas. {@link FlipStore} hits the files of keys, too.
  */
 final class BadSector implements UnreadableSector {
     @Override
@@ -56,11 +55,6 @@ final class BadSector implements UnreadableSector {
                             .someSector(scene.needed(RegistersWorkload.class).coldBlocks());
             sector.ifPresent(its -> node.spoilSector(its.file(), its.offset()));
             return sector.map(its -> Set.of(its.block())).orElse(Set.of());
-        }
-
-        @Override
-        public boolean mayEndNode() {
-            return false;
         }
 
         @Override

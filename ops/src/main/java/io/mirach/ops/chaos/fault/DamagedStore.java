@@ -4,7 +4,6 @@ import io.mirach.admin.NodeDutyRequest;
 import io.mirach.admin.PgView;
 import io.mirach.admin.VerificationView;
 import io.mirach.admin.VerificationView.Verdict;
-import io.mirach.cli.ExitCode;
 import io.mirach.ops.chaos.cluster.ChaosException;
 import io.mirach.ops.chaos.cluster.Cluster;
 import io.mirach.ops.chaos.cluster.ClusterNode;
@@ -36,9 +35,6 @@ final class DamagedStore {
          */
         Set<Long> strike(Path store);
 
-        /** Whether a node may end because of it, and be given a new data dir. */
-        boolean mayEndNode();
-
         /** Ends what is left of it once the replicas are repaired. */
         void undo();
     }
@@ -61,31 +57,14 @@ final class DamagedStore {
         Set<Long> blocks = damage.strike(victim.dataDir().resolve("store"));
         String what = damage + " of " + victim.name();
         victim.start();
-        if (damage.mayEndNode()) {
-            victim.allowEnd();
-        }
-        awaitAnswerOrEnd();
-        if (victim.isAlive()) {
-            lead();
-            scene.workload().confirmAll();
-            awaitEqual();
-            damage.undo();
-            awaitEqual();
-        }
-        victim.forbidEnd();
-        if (!victim.isAlive()) {
-            requireGoodEnd();
-            Replacement.of(cluster, victim);
-            return what + "; it ended, and was replaced";
-        }
+        cluster.awaitAnswer(victim);
+        lead();
+        scene.workload().confirmAll();
+        awaitEqual();
+        damage.undo();
+        awaitEqual();
         requireNoticed(blocks, what);
         return what + "; noticed in placement groups " + noticed;
-    }
-
-    private void awaitAnswerOrEnd() throws InterruptedException {
-        cluster.await(
-                victim.name() + " to answer, or to end",
-                () -> !victim.isAlive() || cluster.adminOf(victim).node().initialised());
     }
 
     /** Has all others hand their leaderships over, as for a maintenance. */
@@ -101,8 +80,7 @@ final class DamagedStore {
                 () -> {
                     List<PgView> groups = cluster.admin().placementGroups();
                     look(groups);
-                    return !victim.isAlive()
-                            || groups.stream().allMatch(this::isLedOrNoticed)
+                    return groups.stream().allMatch(this::isLedOrNoticed)
                             || scene.clock().nanoTime() - begun > LEAD_LIMIT.toNanos();
                 });
         for (ClusterNode other : others) {
@@ -138,7 +116,7 @@ final class DamagedStore {
                 || member.lostBecause().isPresent();
     }
 
-    /** Every replica is whole, by its digest; or the victim has ended. */
+    /** Every replica is whole, by its digest. */
     private void awaitEqual() throws InterruptedException {
         for (int group = 1; group <= cluster.placementGroupCount(); group++) {
             long begun = scene.clock().nanoTime();
@@ -164,13 +142,6 @@ final class DamagedStore {
                             + group
                             + " are DIFFERENT: "
                             + view.replicas());
-        }
-    }
-
-    private void requireGoodEnd() {
-        int exitCode = victim.exitCode().orElseThrow();
-        if (exitCode != ExitCode.NODE_FAILED.number() && exitCode != ExitCode.USAGE.number()) {
-            throw new ChaosException(victim.end());
         }
     }
 

@@ -8,8 +8,7 @@ import java.util.Set;
 
 /**
  * Bits of a stopped node's RocksDB files flip. Then it leads, so that clients ask it for what is
- * damaged: nothing of that may be served. It must be repaired, or the replica made anew. A node
- * that ends because of it is given a new data dir.
+ * damaged: nothing of that may be served. It must be repaired, or the replica made anew.
  */
 final class FlipStore implements Fault {
     private static final int BLOCKS = 3;
@@ -59,17 +58,12 @@ final class FlipStore implements Fault {
             flips = Optional.of(its);
             Set<Long> blocks =
                     its.flipBlocks(scene.needed(RegistersWorkload.class).coldBlocks(), BLOCKS);
-            // Many of these end the node before anybody reads, so the other half of the strikes has
-            // none: only those prove that what is damaged is not served.
+            // Many of these have the replica rebuilt before anybody reads. So the other half of the
+            // strikes has none: only those prove that what is damaged is not served.
             if (scene.random().nextBoolean()) {
                 its.flipAnywhere(FLIPS_ANYWHERE);
             }
             return blocks;
-        }
-
-        @Override
-        public boolean mayEndNode() {
-            return true;
         }
 
         @Override

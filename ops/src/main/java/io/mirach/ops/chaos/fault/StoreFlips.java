@@ -99,19 +99,12 @@ final class StoreFlips {
                 : Optional.of(sectors.get(random.nextInt(sectors.size())));
     }
 
-    /** Flips bits anywhere. */
+    /** Flips bits anywhere, in the small files of keys as often as in those of blocks. */
     void flipAnywhere(int count) {
-        long total = files.stream().mapToLong(file -> file.toFile().length()).sum();
-        for (int i = 0; i < count && total > 0; i++) {
-            long position = (long) (random.nextDouble() * total);
-            for (Path file : files) {
-                long length = file.toFile().length();
-                if (position < length) {
-                    flip(new Place(file, position));
-                    break;
-                }
-                position -= length;
-            }
+        List<Path> filled = files.stream().filter(file -> file.toFile().length() > 0).toList();
+        for (int i = 0; i < count && !filled.isEmpty(); i++) {
+            Path file = filled.get(random.nextInt(filled.size()));
+            flip(new Place(file, random.nextLong(file.toFile().length())));
         }
     }
 

@@ -135,14 +135,15 @@ public final class BackgroundFailures implements AutoCloseable {
             LOG.warn("A compaction failed in {}, which is full", dir);
             return;
         }
-        // The operator is to read what the disk says.
+        // The operator is to read what the disk says, to a write or to a read.
         Path probe = dir.resolve(PROBE);
         try {
             DurableFiles.replace(probe, new byte[1]);
             Files.delete(probe);
+            infoLog.failedJobs();
             fail(new StoreException("a job of RocksDB failed, and its LOG does not say why"));
         } catch (IOException e) {
-            fail(new StoreException("RocksDB cannot write", e));
+            fail(new StoreException("a job of RocksDB failed", e));
         }
     }
 
