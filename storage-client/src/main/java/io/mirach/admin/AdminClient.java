@@ -302,6 +302,21 @@ public final class AdminClient {
         calls.call(AdminCall.delete(Routes.of(name)));
     }
 
+    /** Also if it has clones: its blocks stay while they need them. */
+    public void deleteSnapshotDeferred(SnapshotName name) {
+        calls.call(AdminCall.delete(Routes.deferred(Routes.of(name))));
+    }
+
+    /** Also if it has clones: it stays in the trash while they need it. */
+    public void deleteVolumeDeferred(String name, boolean now, boolean withSnapshots) {
+        calls.call(AdminCall.delete(Routes.deferred(Routes.deletion(name, now, withSnapshots))));
+    }
+
+    public VolumeView renameVolume(String name, RenameRequest request) {
+        return calls.one(
+                AdminCall.post(Routes.path(Routes.VOLUME_RENAME, name), request), VolumeView.class);
+    }
+
     public SnapshotView protectSnapshot(SnapshotName name, ProtectSnapshotRequest request) {
         return calls.one(
                 AdminCall.post(Routes.of(Routes.SNAPSHOT_PROTECTION, name), request),

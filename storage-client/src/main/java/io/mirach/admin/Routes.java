@@ -71,6 +71,9 @@ public final class Routes {
     /** GET array of {@link VolumeView}; POST {@link CreateVolumeRequest} -> VolumeView. */
     public static final String VOLUMES = "/v1/volumes";
 
+    /** POST {@link RenameRequest} -> {@link VolumeView}. */
+    public static final String VOLUME_RENAME = "/v1/volumes/{name}/rename";
+
     /**
      * GET {@link VolumeView}; DELETE -> 204: to the trash, or at once with {@code ?now=true}. A
      * volume that has snapshots only with {@code ?with-snapshots=true}.
@@ -206,6 +209,11 @@ public final class Routes {
             query.add("with-snapshots=true");
         }
         return path(VOLUME, volumeName) + query;
+    }
+
+    /** The DELETE of a volume or snapshot, which clones do not hinder. */
+    public static String deferred(String deletion) {
+        return deletion + (deletion.contains("?") ? "&" : "?") + "deferred=true";
     }
 
     /** {@link #TRASHED} for a DELETE. */

@@ -70,6 +70,7 @@ public enum ExitCode {
                     READ_ONLY,
                     NO_SPACE,
                     CONFLICT,
+                    PRECONDITION_FAILED,
                     WRONG_CLUSTER ->
                     REFUSED;
             case WRONG_PG,

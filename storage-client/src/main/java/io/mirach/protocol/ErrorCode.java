@@ -79,7 +79,9 @@ public enum ErrorCode {
     FRAME_TOO_LARGE(83, Handling.FAIL),
     INTERNAL(84, Handling.FAIL),
     CONFLICT(85, Handling.FAIL),
-    INVALID_CONFIG(86, Handling.FAIL);
+    INVALID_CONFIG(86, Handling.FAIL),
+    /** The name is that of another volume or snapshot than the one that the request was for. */
+    PRECONDITION_FAILED(87, Handling.FAIL);
 
     /** What the one who asked does next. */
     public enum Handling {

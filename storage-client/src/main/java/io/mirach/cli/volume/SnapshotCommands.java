@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code mirach snapshot}. */
@@ -268,20 +269,28 @@ public final class SnapshotCommands {
         @Parameters(paramLabel = FORM, arity = "1..*", description = "The snapshots.")
         List<String> names;
 
+        @Option(
+                names = "--deferred",
+                description = "Also if they have clones. Their blocks stay while clones need them.")
+        boolean deferred;
+
         private List<SnapshotName> snapshots() {
             return names.stream().map(SnapshotCommands::parsed).toList();
         }
 
         @Override
         protected List<AdminCall> requests() {
-            return snapshots().stream().map(s -> AdminCall.delete(Routes.of(s))).toList();
+            return snapshots().stream()
+                    .map(Routes::of)
+                    .map(path -> AdminCall.delete(deferred ? Routes.deferred(path) : path))
+                    .toList();
         }
 
         @Override
         protected String check(AdminClient client) {
             for (SnapshotName name : snapshots()) {
                 SnapshotView snapshot = client.snapshot(name);
-                if (!snapshot.clones().isEmpty()) {
+                if (!deferred && !snapshot.clones().isEmpty()) {
                     throw new MirachException(
                                     ErrorCode.HAS_CLONES,
                                     "these clones read from "
@@ -302,7 +311,11 @@ public final class SnapshotCommands {
         @Override
         protected void change(AdminClient client, PrintWriter out) {
             for (SnapshotName name : snapshots()) {
-                client.deleteSnapshot(name);
+                if (deferred) {
+                    client.deleteSnapshotDeferred(name);
+                } else {
+                    client.deleteSnapshot(name);
+                }
                 out.println("deleted snapshot " + name);
                 out.flush();
             }

@@ -42,6 +42,7 @@ import picocli.CommandLine.Parameters;
             VolumeDuCommand.class,
             VolumeSetCommand.class,
             VolumeResizeCommand.class,
+            VolumeRenameCommand.class,
             VolumeCommands.Rm.class
         })
 public final class VolumeCommands {
@@ -358,10 +359,17 @@ public final class VolumeCommands {
         @Option(names = "--now", description = "Delete them for good. There is no way back.")
         boolean now;
 
+        @Option(
+                names = "--deferred",
+                description =
+                        "Also if they have clones. They stay in the trash while clones need them.")
+        boolean deferred;
+
         @Override
         protected List<AdminCall> requests() {
             return names.stream()
-                    .map(n -> AdminCall.delete(Routes.deletion(checkedName(n), now, withSnapshots)))
+                    .map(n -> Routes.deletion(checkedName(n), now, withSnapshots))
+                    .map(path -> AdminCall.delete(deferred ? Routes.deferred(path) : path))
                     .toList();
         }
 
@@ -395,7 +403,11 @@ public final class VolumeCommands {
         protected void change(AdminClient client, PrintWriter out) {
             names.forEach(VolumeCommands::checkedName);
             for (String name : names) {
-                if (now) {
+                if (deferred) {
+                    client.deleteVolumeDeferred(name, now, withSnapshots);
+                    out.println(
+                            "deleted volume " + name + "; its blocks stay while clones need them");
+                } else if (now) {
                     client.deleteVolume(name, withSnapshots);
                     out.println("deleted volume " + name + " for good");
                 } else {

@@ -15,8 +15,10 @@ import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.cluster.ClusterService;
 import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.metadata.AccessCommand;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * The admin API's part about who may use a volume: exports and attachments, on the meta leader.
@@ -42,9 +44,13 @@ final class AccessAdmin {
         this.terms = terms;
     }
 
-    ExportView export(String name, ExportRequest request) throws InterruptedException {
+    /**
+     * @param patience for how long to wait until the attachment is live
+     */
+    ExportView export(NamedVolume named, ExportRequest request, Duration patience)
+            throws InterruptedException {
         ClusterImage image = leader.readyImage();
-        Volume volume = ClusterService.requireVolume(image, name);
+        Volume volume = named.in(image);
         String gateway =
                 request.gateway().isPresent() ? request.gateway().get() : gatewayAdmin.only(image);
         Export export = new Export(volume.id(), gateway, request.mode(), 0);
@@ -54,7 +60,26 @@ final class AccessAdmin {
                         request.force(),
                         migrationWindowMs(request),
                         service.expired(volume.id())));
+        await(
+                patience,
+                "gateway " + gateway + " has not attached the volume",
+                now ->
+                        now.accessTo(volume.id())
+                                .heldBy(gateway)
+                                .filter(
+                                        held ->
+                                                held.state() == Attachment.State.LIVE
+                                                        && held.mode() == request.mode())
+                                .isPresent());
         return leader.reports(image).export(export);
+    }
+
+    private void await(Duration patience, String otherwise, Predicate<ClusterImage> done) {
+        if (!patience.isZero() && !done.test(leader.settled(done, patience.toMillis()))) {
+            throw new MirachException(
+                            ErrorCode.TIMEOUT, otherwise + " within " + patience.toMillis() + " ms")
+                    .withRemedy("the order stands; repeat the request to wait longer");
+        }
     }
 
     private static long migrationWindowMs(ExportRequest request) {
@@ -76,18 +101,27 @@ final class AccessAdmin {
 
     /**
      * @param gateway whose order; may be left out if there is only one
+     * @param patience for how long to wait until the attachment is gone
      */
-    void removeExport(String name, Optional<String> gateway) {
+    void removeExport(NamedVolume named, Optional<String> gateway, Duration patience) {
         ClusterImage image = leader.readyImage();
-        VolumeId id = ClusterService.requireVolume(image, name).id();
+        VolumeId id = named.in(image).id();
         List<String> ordered =
                 image.accessTo(id).exports().stream()
                         .map(Export::gateway)
                         .filter(g -> gateway.isEmpty() || g.equals(gateway.get()))
                         .toList();
+        Optional<String> meant =
+                ordered.isEmpty() ? gateway : Optional.of(only(named.name(), ordered));
         if (!ordered.isEmpty()) {
-            leader.change(new AccessCommand.RemoveExport(id, only(name, ordered)));
+            leader.change(new AccessCommand.RemoveExport(id, meant.orElseThrow()));
         }
+        await(
+                patience,
+                "the volume was not detached",
+                now ->
+                        now.accessTo(id).attachments().stream()
+                                .noneMatch(left -> meant.map(left.gateway()::equals).orElse(true)));
     }
 
     private static String only(String volume, List<String> gateways) {
@@ -105,9 +139,10 @@ final class AccessAdmin {
                 .withRemedy("add --gateway NAME");
     }
 
-    void detach(String name, DetachRequest request) {
+    void detach(NamedVolume named, DetachRequest request) {
+        String name = named.name();
         ClusterImage image = leader.readyImage();
-        Volume volume = ClusterService.requireVolume(image, name);
+        Volume volume = named.in(image);
         VolumeAccess access = image.accessTo(volume.id());
         List<String> holders =
                 access.held()

@@ -11,11 +11,14 @@ import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
-import io.mirach.server.cluster.ClusterService;
+import io.mirach.server.metadata.MetaCommand;
+import io.mirach.server.metadata.MetaReply;
 import io.mirach.server.metadata.SnapshotCommand;
 import io.mirach.server.metadata.VolumeCommand;
 import java.time.Clock;
-import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,38 +27,63 @@ final class CloneAdmin {
     private static final Logger LOG = LoggerFactory.getLogger(CloneAdmin.class);
 
     private final MetaLeader leader;
+    private final Creations creations;
     private final VolumeAdmin volumeAdmin;
     private final SnapshotAdmin snapshots;
     private final Clock clock;
 
-    CloneAdmin(MetaLeader leader, VolumeAdmin volumeAdmin, SnapshotAdmin snapshots, Clock clock) {
+    CloneAdmin(
+            MetaLeader leader,
+            Creations creations,
+            VolumeAdmin volumeAdmin,
+            SnapshotAdmin snapshots,
+            Clock clock) {
         this.leader = leader;
+        this.creations = creations;
         this.volumeAdmin = volumeAdmin;
         this.snapshots = snapshots;
         this.clock = clock;
     }
 
     /** Returns the clone once it can be used; if that takes long, the answer says CREATING. */
-    VolumeView create(String parentName, CloneRequest request) {
+    VolumeView create(NamedVolume parent, CloneRequest request, Optional<IdempotencyKey> key) {
+        return volumeAdmin.created(
+                new VolumeId(creations.once(key, log -> create(parent, request, log))),
+                request.name());
+    }
+
+    private long create(
+            NamedVolume named, CloneRequest request, Function<MetaCommand, MetaReply> log) {
         ClusterImage image = leader.readyImage();
-        Volume parent = ClusterService.requireVolume(image, parentName);
+        Volume parent = named.in(image);
         if (image.volumeNamed(request.name()).isPresent()) {
             throw new MirachException(
                     ErrorCode.VOLUME_EXISTS, "there is a volume '" + request.name() + "' already");
         }
         return request.snapshot()
-                .map(name -> SnapshotAdmin.require(parent, new SnapshotName(parentName, name)))
+                .map(name -> SnapshotAdmin.require(parent, new SnapshotName(parent.name(), name)))
                 .map(
                         snapshot ->
-                                create(parent, snapshot.id(), snapshot.sizeBytes(), false, request))
-                .orElseGet(() -> createFromHead(parent, request));
+                                log.apply(
+                                                cloning(
+                                                        parent,
+                                                        snapshot.id(),
+                                                        snapshot.sizeBytes(),
+                                                        false,
+                                                        request))
+                                        .id())
+                .orElseGet(() -> createFromHead(parent, request, log));
     }
 
     /** A clone reads from a snapshot; one that nobody asked for leaves with the clone. */
-    private VolumeView createFromHead(Volume parent, CloneRequest request) {
+    private long createFromHead(
+            Volume parent, CloneRequest request, Function<MetaCommand, MetaReply> log) {
         SnapshotName name = new SnapshotName(parent.name(), "for-clone-" + clock.millis());
         SnapshotView taken =
-                snapshots.create(parent.name(), new CreateSnapshotRequest(name.name()));
+                snapshots.create(
+                        new NamedVolume(parent.name(), new IfMatch(Set.of(parent.id().value()))),
+                        new CreateSnapshotRequest(name.name()),
+                        Optional.empty());
         if (taken.state() == Snapshot.State.SEALING) {
             throw new MirachException(
                             ErrorCode.SNAPSHOT_NOT_READY,
@@ -63,7 +91,7 @@ final class CloneAdmin {
                     .withRemedy("see 'mirach status', and repeat the command");
         }
         try {
-            return create(parent, taken.id(), taken.sizeBytes(), true, request);
+            return log.apply(cloning(parent, taken.id(), taken.sizeBytes(), true, request)).id();
         } catch (MirachException e) {
             drop(parent, taken.id());
             throw e;
@@ -81,30 +109,25 @@ final class CloneAdmin {
         }
     }
 
-    private VolumeView create(
+    private MetaCommand cloning(
             Volume parent,
             long snapshot,
             long snapshotBytes,
             boolean dropSnapshot,
             CloneRequest request) {
-        long clone =
-                leader.change(
-                                new VolumeCommand.CloneVolume(
-                                        parent.id(),
-                                        snapshot,
-                                        dropSnapshot,
-                                        request.name(),
-                                        request.sizeBytes().orElse(snapshotBytes),
-                                        clock.millis()))
-                        .id();
-        return volumeAdmin.created(new VolumeId(clone), request.name());
+        return new VolumeCommand.CloneVolume(
+                parent.id(),
+                snapshot,
+                dropSnapshot,
+                request.name(),
+                request.sizeBytes().orElse(snapshotBytes),
+                clock.millis());
     }
 
     /** Returns at once: the copying goes on by itself. */
-    VolumeView flatten(String name) {
-        VolumeId id = ClusterService.requireVolume(leader.readyImage(), name).id();
+    VolumeView flatten(NamedVolume named) {
+        VolumeId id = named.in(leader.readyImage()).id();
         leader.change(new VolumeCommand.FlattenVolume(id));
-        ClusterImage image = leader.readyImage();
-        return leader.reports(image).volume(ClusterService.requireVolume(image, name), Map.of());
+        return volumeAdmin.view(leader.readyImage(), id);
     }
 }

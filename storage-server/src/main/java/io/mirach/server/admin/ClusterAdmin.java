@@ -57,9 +57,10 @@ public final class ClusterAdmin {
         this.gatewayAdmin = new GatewayAdmin(leader, observations);
         this.scrubAdmin = new ScrubAdmin(leader, verification, clock);
         this.recoveryAdmin = new RecoveryAdmin(leader, observations, clock, UUID::randomUUID);
-        this.volumeAdmin = new VolumeAdmin(leader, observations, survey, outlook, clock);
-        this.snapshotAdmin = new SnapshotAdmin(leader, changedBlocks, clock);
-        this.cloneAdmin = new CloneAdmin(leader, volumeAdmin, snapshotAdmin, clock);
+        Creations creations = new Creations(leader);
+        this.volumeAdmin = new VolumeAdmin(leader, creations, observations, survey, outlook, clock);
+        this.snapshotAdmin = new SnapshotAdmin(leader, creations, changedBlocks, clock);
+        this.cloneAdmin = new CloneAdmin(leader, creations, volumeAdmin, snapshotAdmin, clock);
         this.trashAdmin = new TrashAdmin(leader, volumeAdmin);
         this.accessAdmin = new AccessAdmin(leader, gatewayAdmin, service, observations, terms);
         this.projectAdmin = new ProjectAdmin(leader);
@@ -68,6 +69,12 @@ public final class ClusterAdmin {
     /** The cluster as this node knows it. */
     public ClusterView cluster() {
         return statusAdmin.cluster();
+    }
+
+    /** What is in force. */
+    int level() {
+        leader.awaitReady();
+        return leader.level().inForce();
     }
 
     boolean leads() {

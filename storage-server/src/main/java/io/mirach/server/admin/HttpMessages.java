@@ -5,11 +5,13 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.ObjectReader;
 import io.javalin.http.Context;
+import io.mirach.config.WrittenTime;
 import io.mirach.model.VolumeName;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,6 +21,9 @@ final class HttpMessages {
     private static final Logger LOG = LoggerFactory.getLogger(HttpMessages.class);
     private static final ObjectReader READER =
             Json.mapper().reader().with(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+
+    // Below what a node waits for the leader that it passed a request on to.
+    private static final Duration MAX_WAIT = Duration.ofSeconds(60);
 
     private HttpMessages() {}
 
@@ -55,6 +60,26 @@ final class HttpMessages {
     /** A number from 0 on. */
     static Optional<Long> queryNumber(Context request, String name) {
         return query(request, name).map(text -> number(name, text, Long.MAX_VALUE));
+    }
+
+    /** For how long the caller wants to wait; zero if not at all. */
+    static Duration patience(Context request) {
+        String text = query(request, "wait").orElse("false");
+        try {
+            Duration time =
+                    switch (text) {
+                        case "false" -> Duration.ZERO;
+                        case "", "true" -> MAX_WAIT;
+                        default -> WrittenTime.parseSeconds(text);
+                    };
+            if (time.compareTo(MAX_WAIT) > 0) {
+                throw new MirachException(
+                        ErrorCode.INVALID_ARGUMENT, "wait: at most " + MAX_WAIT.toSeconds() + "s");
+            }
+            return time;
+        } catch (IllegalArgumentException e) {
+            throw new MirachException(ErrorCode.INVALID_ARGUMENT, "wait: " + e.getMessage(), e);
+        }
     }
 
     private static long number(String name, String text, long max) {
@@ -97,6 +122,7 @@ final class HttpMessages {
     }
 
     static void answer(Context request, Object view) {
+        IfMatch.tagOf(view).ifPresent(tag -> request.header("ETag", tag));
         try {
             request.contentType("application/json").result(Json.mapper().writeValueAsBytes(view));
         } catch (JsonProcessingException e) {

@@ -12,9 +12,11 @@ import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 
 /**
  * Passes a request on to the meta leader and its answer back. One hop only: a node that is asked
@@ -31,23 +33,30 @@ public final class LeaderForwarding {
 
     private final String self;
     private final Function<Boolean, Optional<String>> leaderHttpAddress;
+    private final IntSupplier level;
     private final HttpClient http;
 
     /**
      * @param self this node's name
      * @param leaderHttpAddress where the meta leader serves the admin API; asked with true when the
      *     answer must be fresh; may block; empty if no leader is found
+     * @param level that this node has noted: no release below it can lead
      * @param executor runs the HTTP client
      */
     public LeaderForwarding(
-            String self, Function<Boolean, Optional<String>> leaderHttpAddress, Executor executor) {
+            String self,
+            Function<Boolean, Optional<String>> leaderHttpAddress,
+            IntSupplier level,
+            Executor executor) {
         this.self = self;
+        this.level = level;
         this.leaderHttpAddress = leaderHttpAddress;
         this.http =
                 PlainHttp.newClient().connectTimeout(CONNECT_TIMEOUT).executor(executor).build();
     }
 
     void pass(Context request) {
+        RequestLevel.require(request, level);
         boolean read = request.method().name().equals("GET");
         MirachException last =
                 new MirachException(ErrorCode.NOT_READY, "the meta group has no leader")
@@ -97,6 +106,10 @@ public final class LeaderForwarding {
                                 body.length == 0
                                         ? HttpRequest.BodyPublishers.noBody()
                                         : HttpRequest.BodyPublishers.ofByteArray(body));
+        for (String name : RequestLevel.HEADERS) {
+            Collections.list(request.req().getHeaders(name))
+                    .forEach(value -> onward.header(name, value));
+        }
         if (body.length > 0) {
             onward.header("Content-Type", "application/json");
         }
@@ -111,6 +124,7 @@ public final class LeaderForwarding {
     private static void give(Context request, HttpResponse<byte[]> answer) {
         request.status(answer.statusCode());
         answer.headers().firstValue("Content-Type").ifPresent(request::contentType);
+        answer.headers().firstValue("ETag").ifPresent(tag -> request.header("ETag", tag));
         if (answer.body().length > 0) {
             request.result(answer.body());
         }

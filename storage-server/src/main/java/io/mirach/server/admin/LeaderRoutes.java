@@ -70,6 +70,7 @@ final class LeaderRoutes {
                                                         "mirach cluster init --endpoint"
                                                                 + " HOST:PORT,HOST:PORT,HOST:PORT"));
         if (member.admin().leads()) {
+            RequestLevel.require(request, member.admin()::level);
             handler.carryOut(member.admin(), request);
         } else if (request.header(LeaderForwarding.HOP_HEADER) != null) {
             throw MirachException.notLeader(Optional.empty());

@@ -15,6 +15,7 @@ import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.maintenance.Scrubs;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaReply;
+import io.mirach.server.metadata.Receipt;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Optional;
@@ -117,6 +118,14 @@ final class MetaLeader {
     void requireLevel(int level, String what) {
         awaitReady();
         meta.requireLevel(level, what);
+    }
+
+    /** If there is one, the map has what it names, or had it. */
+    Optional<Receipt> receipt(String key) {
+        awaitReady();
+        Optional<Receipt> found = Optional.ofNullable(meta.state().receipts().get(key));
+        found.ifPresent(receipt -> settled(image -> image.version() >= receipt.mapVersion()));
+        return found;
     }
 
     ClusterLevel level() {

@@ -45,11 +45,14 @@ final class SnapshotAdmin {
     private static final long LATE_AFTER_MS = 2_000;
 
     private final MetaLeader leader;
+    private final Creations creations;
     private final ChangedBlocks changedBlocks;
     private final Clock clock;
 
-    SnapshotAdmin(MetaLeader leader, ChangedBlocks changedBlocks, Clock clock) {
+    SnapshotAdmin(
+            MetaLeader leader, Creations creations, ChangedBlocks changedBlocks, Clock clock) {
         this.leader = leader;
+        this.creations = creations;
         this.changedBlocks = changedBlocks;
         this.clock = clock;
     }
@@ -63,22 +66,22 @@ final class SnapshotAdmin {
                 .toList();
     }
 
-    List<SnapshotView> of(String volume) {
+    List<SnapshotView> of(NamedVolume named) {
         ClusterImage image = leader.readyImage();
-        return views(image, ClusterService.requireVolume(image, volume)).toList();
+        return views(image, named.in(image)).toList();
     }
 
-    SnapshotView one(SnapshotName name) {
+    SnapshotView one(SnapshotName name, IfMatch guard) {
         ClusterImage image = leader.readyImage();
         Volume volume = ClusterService.requireVolume(image, name.volume());
-        return view(image, volume, require(volume, name));
+        return view(image, volume, require(volume, name, guard));
     }
 
     /** What changed since a snapshot, from an offset on, as much as fits one answer. */
-    ChangesView changes(SnapshotName from, Optional<String> to, long offsetBytes) {
+    ChangesView changes(SnapshotName from, IfMatch guard, Optional<String> to, long offsetBytes) {
         for (int tries = 1; ; tries++) {
             try {
-                return changesByMap(from, to, offsetBytes);
+                return changesByMap(from, guard, to, offsetBytes);
             } catch (MirachException e) {
                 // A snapshot was taken, or a slot moved, since the map that was looked at.
                 boolean mapWasOld =
@@ -92,11 +95,17 @@ final class SnapshotAdmin {
         }
     }
 
-    private ChangesView changesByMap(SnapshotName from, Optional<String> to, long offsetBytes) {
+    private ChangesView changesByMap(
+            SnapshotName from, IfMatch guard, Optional<String> to, long offsetBytes) {
         Volume volume = ClusterService.requireVolume(leader.readyImage(), from.volume());
-        Snapshot base = requireReady(volume, from);
+        Snapshot base = requireReady(volume, from, guard);
         Optional<Snapshot> version =
-                to.map(name -> requireReady(volume, new SnapshotName(from.volume(), name)));
+                to.map(
+                        name ->
+                                requireReady(
+                                        volume,
+                                        new SnapshotName(from.volume(), name),
+                                        IfMatch.ANY));
         long sizeBytes = version.map(Snapshot::sizeBytes).orElse(volume.sizeBytes());
         if (offsetBytes < 0 || offsetBytes >= sizeBytes) {
             throw new MirachException(
@@ -126,12 +135,18 @@ final class SnapshotAdmin {
                 ranges);
     }
 
-    private static Snapshot requireReady(Volume volume, SnapshotName name) {
-        Snapshot snapshot = require(volume, name);
+    private static Snapshot requireReady(Volume volume, SnapshotName name, IfMatch guard) {
+        Snapshot snapshot = require(volume, name, guard);
         if (snapshot.state() != Snapshot.State.READY) {
             throw new MirachException(
                     ErrorCode.SNAPSHOT_NOT_READY, "snapshot '" + name + "' is still being taken");
         }
+        return snapshot;
+    }
+
+    private static Snapshot require(Volume volume, SnapshotName name, IfMatch guard) {
+        Snapshot snapshot = require(volume, name);
+        guard.require("snapshot " + name, snapshot.id());
         return snapshot;
     }
 
@@ -172,23 +187,28 @@ final class SnapshotAdmin {
                 snapshot.set());
     }
 
-    SnapshotView recordDigest(SnapshotName name, RecordDigestRequest request) {
+    SnapshotView recordDigest(SnapshotName name, IfMatch guard, RecordDigestRequest request) {
         ClusterImage image = leader.readyImage();
         Volume volume = ClusterService.requireVolume(image, name.volume());
-        Snapshot snapshot = requireReady(volume, name);
+        Snapshot snapshot = requireReady(volume, name, guard);
         leader.change(
                 new SnapshotCommand.RecordDigest(volume.id(), snapshot.id(), request.digest()));
         return view(image, volume, snapshot.withDigest(request.digest()));
     }
 
     /** Returns once it can be read; if that takes long, the answer says SEALING. */
-    SnapshotView create(String volumeName, CreateSnapshotRequest request) {
-        VolumeId id = ClusterService.requireVolume(leader.readyImage(), volumeName).id();
+    SnapshotView create(
+            NamedVolume named, CreateSnapshotRequest request, Optional<IdempotencyKey> key) {
+        String volumeName = named.name();
+        VolumeId id = named.in(leader.readyImage()).id();
         long snapshot =
-                leader.change(
-                                new SnapshotCommand.CreateSnapshot(
-                                        id, request.name(), clock.millis()))
-                        .id();
+                creations.once(
+                        key,
+                        log ->
+                                log.apply(
+                                                new SnapshotCommand.CreateSnapshot(
+                                                        id, request.name(), clock.millis()))
+                                        .id());
         ClusterImage image = leader.settled(current -> !isBeingTaken(current, id, snapshot));
         Volume volume =
                 Optional.ofNullable(image.volumes().get(id))
@@ -223,7 +243,7 @@ final class SnapshotAdmin {
      * Of several volumes at one instant. Returns once they can be read; if that takes long, the
      * answers say SEALING.
      */
-    List<SnapshotView> createSet(CreateSnapshotSetRequest request) {
+    List<SnapshotView> createSet(CreateSnapshotSetRequest request, Optional<IdempotencyKey> key) {
         ClusterImage before = leader.readyImage();
         List<SnapshotCommand.NewSnapshot> wanted =
                 request.names().stream()
@@ -235,7 +255,13 @@ final class SnapshotAdmin {
                                                 name.name()))
                         .toList();
         long set =
-                leader.change(new SnapshotCommand.CreateSnapshotSet(wanted, clock.millis())).id();
+                creations.once(
+                        key,
+                        log ->
+                                log.apply(
+                                                new SnapshotCommand.CreateSnapshotSet(
+                                                        wanted, clock.millis()))
+                                        .id());
         ClusterImage image =
                 leader.settled(current -> current.volumesOfSetBeingTaken(set).isEmpty());
         List<SnapshotView> taken = new ArrayList<>();
@@ -297,21 +323,24 @@ final class SnapshotAdmin {
     }
 
     /** Its name is free once this returns; the space comes back by and by. */
-    void delete(SnapshotName name) {
+    void delete(SnapshotName name, IfMatch guard, boolean deferred) {
         Volume volume = ClusterService.requireVolume(leader.readyImage(), name.volume());
+        long id = require(volume, name, guard).id();
         leader.change(
-                new SnapshotCommand.DeleteSnapshot(
-                        volume.id(), require(volume, name).id(), clock.millis()));
+                deferred
+                        ? new SnapshotCommand.DeleteSnapshotDeferred(
+                                volume.id(), id, clock.millis())
+                        : new SnapshotCommand.DeleteSnapshot(volume.id(), id, clock.millis()));
     }
 
-    SnapshotView protect(SnapshotName name, ProtectSnapshotRequest request) {
+    SnapshotView protect(SnapshotName name, IfMatch guard, ProtectSnapshotRequest request) {
         Volume volume = ClusterService.requireVolume(leader.readyImage(), name.volume());
-        Snapshot snapshot = require(volume, name);
+        Snapshot snapshot = require(volume, name, guard);
         long now = clock.millis();
         leader.change(
                 new SnapshotCommand.ProtectSnapshot(
                         volume.id(), snapshot.id(), wanted(snapshot, request, now), now));
-        return one(name);
+        return one(name, guard);
     }
 
     private static Protection wanted(
@@ -345,13 +374,13 @@ final class SnapshotAdmin {
     }
 
     /** Returns once the placement groups have followed; if that takes long, they will. */
-    VolumeView rollBack(SnapshotName name, RollbackRequest request) {
+    VolumeView rollBack(SnapshotName name, IfMatch guard, RollbackRequest request) {
         Volume volume = ClusterService.requireVolume(leader.readyImage(), name.volume());
         long before =
                 leader.change(
                                 new SnapshotCommand.RollBack(
                                         volume.id(),
-                                        require(volume, name).id(),
+                                        require(volume, name, guard).id(),
                                         request.keepAs(),
                                         clock.millis()))
                         .id();

@@ -27,28 +27,34 @@ final class SnapshotRoutes {
         routes.get(Routes.SNAPSHOTS, (admin, request) -> admin.snapshotAdmin().all());
         routes.post(
                 Routes.SNAPSHOTS,
-                (admin, request) ->
-                        admin.snapshotAdmin()
-                                .createSet(body(request, CreateSnapshotSetRequest.class)));
+                (admin, request) -> {
+                    var body = body(request, CreateSnapshotSetRequest.class);
+                    return admin.snapshotAdmin().createSet(body, IdempotencyKey.of(request, body));
+                });
         routes.get(
                 Routes.VOLUME_SNAPSHOTS,
-                (admin, request) -> admin.snapshotAdmin().of(volumeName(request)));
+                (admin, request) -> admin.snapshotAdmin().of(NamedVolume.of(request)));
         routes.get(
                 Routes.SNAPSHOT,
-                (admin, request) -> admin.snapshotAdmin().one(snapshotName(request)));
+                (admin, request) ->
+                        admin.snapshotAdmin().one(snapshotName(request), IfMatch.of(request)));
         routes.post(
                 Routes.VOLUME_SNAPSHOTS,
-                (admin, request) ->
-                        admin.snapshotAdmin()
-                                .create(
-                                        volumeName(request),
-                                        body(request, CreateSnapshotRequest.class)));
+                (admin, request) -> {
+                    var body = body(request, CreateSnapshotRequest.class);
+                    return admin.snapshotAdmin()
+                            .create(
+                                    NamedVolume.of(request),
+                                    body,
+                                    IdempotencyKey.of(request, body));
+                });
         routes.get(
                 Routes.SNAPSHOT_CHANGES,
                 (admin, request) ->
                         admin.snapshotAdmin()
                                 .changes(
                                         snapshotName(request),
+                                        IfMatch.of(request),
                                         to(request),
                                         queryNumber(request, "offset").orElse(0L)));
         routes.post(
@@ -57,16 +63,23 @@ final class SnapshotRoutes {
                         admin.snapshotAdmin()
                                 .recordDigest(
                                         snapshotName(request),
+                                        IfMatch.of(request),
                                         body(request, RecordDigestRequest.class)));
         routes.delete(
                 Routes.SNAPSHOT,
-                (admin, request) -> admin.snapshotAdmin().delete(snapshotName(request)));
+                (admin, request) ->
+                        admin.snapshotAdmin()
+                                .delete(
+                                        snapshotName(request),
+                                        IfMatch.of(request),
+                                        HttpMessages.isSet(request, "deferred")));
         routes.post(
                 Routes.SNAPSHOT_PROTECTION,
                 (admin, request) ->
                         admin.snapshotAdmin()
                                 .protect(
                                         snapshotName(request),
+                                        IfMatch.of(request),
                                         body(request, ProtectSnapshotRequest.class)));
         routes.post(
                 Routes.SNAPSHOT_ROLLBACK,
@@ -74,15 +87,21 @@ final class SnapshotRoutes {
                         admin.snapshotAdmin()
                                 .rollBack(
                                         snapshotName(request),
+                                        IfMatch.of(request),
                                         body(request, RollbackRequest.class)));
         routes.post(
                 Routes.VOLUME_CLONES,
-                (admin, request) ->
-                        admin.cloneAdmin()
-                                .create(volumeName(request), body(request, CloneRequest.class)));
+                (admin, request) -> {
+                    var body = body(request, CloneRequest.class);
+                    return admin.cloneAdmin()
+                            .create(
+                                    NamedVolume.of(request),
+                                    body,
+                                    IdempotencyKey.of(request, body));
+                });
         routes.post(
                 Routes.VOLUME_FLATTEN,
-                (admin, request) -> admin.cloneAdmin().flatten(volumeName(request)));
+                (admin, request) -> admin.cloneAdmin().flatten(NamedVolume.of(request)));
     }
 
     private static Optional<String> to(Context request) {

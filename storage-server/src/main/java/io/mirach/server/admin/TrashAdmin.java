@@ -61,8 +61,9 @@ final class TrashAdmin {
                 trashed(volume).untilMs());
     }
 
-    VolumeView restore(String name, RestoreRequest request) {
-        VolumeId id = find(name, request.id()).id();
+    VolumeView restore(NamedVolume named, RestoreRequest request) {
+        String name = named.name();
+        VolumeId id = find(named, request.id()).id();
         leader.change(new VolumeCommand.RestoreVolume(id, request.as().orElse(name)));
         ClusterImage image = leader.readyImage();
         return leader.reports(image)
@@ -73,20 +74,29 @@ final class TrashAdmin {
     }
 
     /** Returns once its blocks are gone, or are sure to go. */
-    void purge(String name, Optional<Long> id) {
-        Volume volume = find(name, id);
+    void purge(NamedVolume named, Optional<Long> id) {
+        Volume volume = find(named, id);
         leader.change(new VolumeCommand.PurgeVolume(volume.id(), trashed(volume).atMs()));
         leader.settled(image -> !image.volumes().containsKey(volume.id()));
     }
 
-    /** Deletes all that is in it for good. */
+    /** Deletes all that is in it for good, but for what clones outside of it read from. */
     void empty() {
-        for (Volume volume : in(leader.readyImage())) {
-            leader.change(new VolumeCommand.PurgeVolume(volume.id(), trashed(volume).atMs()));
+        // Clones are newer than their parents, and go first.
+        for (Volume volume :
+                in(leader.readyImage()).stream()
+                        .sorted(Comparator.comparing(Volume::id).reversed())
+                        .toList()) {
+            if (leader.image()
+                    .clonesOf(volume.id())
+                    .allMatch(clone -> clone.state() == Volume.State.DELETING)) {
+                leader.change(new VolumeCommand.PurgeVolume(volume.id(), trashed(volume).atMs()));
+            }
         }
     }
 
-    private Volume find(String name, Optional<Long> id) {
+    private Volume find(NamedVolume wanted, Optional<Long> id) {
+        String name = wanted.name();
         List<Volume> named =
                 in(leader.readyImage()).stream()
                         .filter(volume -> volume.name().equals(name))
@@ -107,6 +117,7 @@ final class TrashAdmin {
                                             .collect(Collectors.joining(", ")))
                     .withRemedy("add --id N; 'mirach trash ls' says when each was thrown away");
         }
+        wanted.guard().require("volume " + name, named.get(0).id().value());
         return named.get(0);
     }
 

@@ -1,6 +1,7 @@
 package io.mirach.server.admin;
 
 import io.mirach.admin.CreateVolumeRequest;
+import io.mirach.admin.RenameRequest;
 import io.mirach.admin.ResizeRequest;
 import io.mirach.admin.ScheduleRequest;
 import io.mirach.admin.VolumeSettings;
@@ -10,10 +11,9 @@ import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
-import io.mirach.server.cluster.ClusterService;
 import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.cluster.StoredBytesSurvey;
-import io.mirach.server.metadata.MetaReply;
+import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.VolumeCommand;
 import io.mirach.server.placement.SlotAssignment;
 import java.time.Clock;
@@ -25,6 +25,7 @@ import java.util.Optional;
 /** The admin API's part about volumes, on the meta leader. Blocks. Thread-safe. */
 final class VolumeAdmin {
     private final MetaLeader leader;
+    private final Creations creations;
     private final NodeObservations observations;
     private final StoredBytesSurvey survey;
     private final Outlook outlook;
@@ -32,11 +33,13 @@ final class VolumeAdmin {
 
     VolumeAdmin(
             MetaLeader leader,
+            Creations creations,
             NodeObservations observations,
             StoredBytesSurvey survey,
             Outlook outlook,
             Clock clock) {
         this.leader = leader;
+        this.creations = creations;
         this.observations = observations;
         this.survey = survey;
         this.outlook = outlook;
@@ -52,9 +55,9 @@ final class VolumeAdmin {
         return leader.reports(image).volumes(volumes, stored(image, volumes));
     }
 
-    VolumeView one(String name) {
+    VolumeView one(NamedVolume named) {
         ClusterImage image = leader.readyImage();
-        Volume volume = ClusterService.requireVolume(image, name);
+        Volume volume = named.in(image);
         return leader.reports(image).volume(volume, stored(image, List.of(volume)));
     }
 
@@ -62,24 +65,27 @@ final class VolumeAdmin {
         return MetaLeader.join(survey.take(image, volumes), MetaLeader.SURVEY_TIMEOUT_MS);
     }
 
-    VolumeView create(CreateVolumeRequest request) {
+    VolumeView create(CreateVolumeRequest request, Optional<IdempotencyKey> key) {
+        return created(
+                new VolumeId(creations.once(key, log -> log.apply(creation(request)).id())),
+                request.name());
+    }
+
+    private MetaCommand creation(CreateVolumeRequest request) {
         ClusterImage before = leader.readyImage();
         if (before.volumeNamed(request.name()).isPresent()) {
             throw new MirachException(
                     ErrorCode.VOLUME_EXISTS, "there is a volume '" + request.name() + "' already");
         }
-        MetaReply created =
-                leader.change(
-                        new VolumeCommand.CreateVolume(
-                                request.name(),
-                                request.sizeBytes(),
-                                request.extentBytes(),
-                                SlotAssignment.forNewVolume(
-                                        before, group -> observations.unledMs(group.raftGroupId())),
-                                clock.millis(),
-                                request.strictReads(),
-                                request.labels()));
-        return created(new VolumeId(created.id()), request.name());
+        return new VolumeCommand.CreateVolume(
+                request.name(),
+                request.sizeBytes(),
+                request.extentBytes(),
+                SlotAssignment.forNewVolume(
+                        before, group -> observations.unledMs(group.raftGroupId())),
+                clock.millis(),
+                request.strictReads(),
+                request.labels());
     }
 
     /** A volume that is being created, once it can be used. */
@@ -92,16 +98,16 @@ final class VolumeAdmin {
                                         || current.volumes().get(id).state()
                                                 != Volume.State.CREATING);
         Volume volume = image.volumes().get(id);
-        if (volume == null) {
+        if (volume == null || !volume.exists()) {
             throw new MirachException(
                     ErrorCode.NO_SUCH_VOLUME,
-                    "volume " + name + " was deleted while it was being created");
+                    "volume " + name + " was created, and has been deleted since");
         }
         return leader.reports(image).volume(volume, Map.of());
     }
 
-    VolumeView change(String name, VolumeSettings settings) {
-        VolumeId id = ClusterService.requireVolume(leader.readyImage(), name).id();
+    VolumeView change(NamedVolume named, VolumeSettings settings) {
+        VolumeId id = named.in(leader.readyImage()).id();
         // First the one that can be refused, for an unknown project or its quota: then nothing else
         // is changed either.
         if (settings.labels().isPresent()) {
@@ -114,19 +120,48 @@ final class VolumeAdmin {
             leader.change(new VolumeCommand.SetIoLimits(id, settings.limits().get()));
         }
         ClusterImage image = leader.image();
-        return leader.reports(image).volume(ClusterService.requireVolume(image, name), Map.of());
+        return view(image, id);
     }
 
-    VolumeView schedule(String name, ScheduleRequest request) {
-        VolumeId id = ClusterService.requireVolume(leader.readyImage(), name).id();
+    /** Of a volume that was just changed: by its id, since its name may be another's by now. */
+    VolumeView view(ClusterImage image, VolumeId id) {
+        Volume volume =
+                Optional.ofNullable(image.volumes().get(id))
+                        .filter(Volume::exists)
+                        .orElseThrow(
+                                () ->
+                                        new MirachException(
+                                                ErrorCode.NO_SUCH_VOLUME,
+                                                "the volume was deleted meanwhile"));
+        return leader.reports(image).volume(volume, Map.of());
+    }
+
+    VolumeView rename(NamedVolume named, RenameRequest request) {
+        VolumeId id = named.in(leader.readyImage()).id();
+        leader.change(new VolumeCommand.RenameVolume(id, request.name()));
+        return view(leader.image(), id);
+    }
+
+    /** As {@link #delete}, but a volume with clones waits in the trash until they are gone. */
+    void deleteDeferred(NamedVolume named, boolean now, boolean withSnapshots) {
+        leader.change(
+                new VolumeCommand.TrashVolumeDeferred(
+                        named.in(leader.readyImage()).id(),
+                        withSnapshots,
+                        clock.millis(),
+                        now ? 0 : outlook.trashKeepMs()));
+    }
+
+    VolumeView schedule(NamedVolume named, ScheduleRequest request) {
+        VolumeId id = named.in(leader.readyImage()).id();
         leader.change(new VolumeCommand.SetSchedule(id, request.schedule()));
         ClusterImage image = leader.image();
-        return leader.reports(image).volume(ClusterService.requireVolume(image, name), Map.of());
+        return view(image, id);
     }
 
     /** Returns once it has its new size; if that takes long, the answer says what is pending. */
-    VolumeView resize(String name, ResizeRequest request) {
-        VolumeId id = ClusterService.requireVolume(leader.readyImage(), name).id();
+    VolumeView resize(NamedVolume named, ResizeRequest request) {
+        VolumeId id = named.in(leader.readyImage()).id();
         leader.change(
                 new VolumeCommand.ResizeVolume(
                         id, request.sizeBytes(), request.shrink(), request.reconnect()));
@@ -136,14 +171,14 @@ final class VolumeAdmin {
                                 Optional.ofNullable(current.volumes().get(id))
                                         .flatMap(v -> v.lifecycle().size().pendingBytes())
                                         .isEmpty());
-        return leader.reports(image).volume(ClusterService.requireVolume(image, name), Map.of());
+        return view(image, id);
     }
 
     /**
      * To the trash, unless there is none. Else returns once its blocks are gone, or are sure to go.
      */
-    void delete(String name, boolean now, boolean withSnapshots) {
-        VolumeId id = ClusterService.requireVolume(leader.readyImage(), name).id();
+    void delete(NamedVolume named, boolean now, boolean withSnapshots) {
+        VolumeId id = named.in(leader.readyImage()).id();
         if (!now && outlook.trashKeepMs() > 0) {
             leader.change(
                     new VolumeCommand.TrashVolume(

@@ -6,9 +6,11 @@ import static io.mirach.server.admin.HttpMessages.query;
 import static io.mirach.server.admin.HttpMessages.queryNumber;
 import static io.mirach.server.admin.HttpMessages.volumeName;
 
+import io.javalin.http.Context;
 import io.mirach.admin.CreateVolumeRequest;
 import io.mirach.admin.DetachRequest;
 import io.mirach.admin.ExportRequest;
+import io.mirach.admin.RenameRequest;
 import io.mirach.admin.ResizeRequest;
 import io.mirach.admin.RestoreRequest;
 import io.mirach.admin.Routes;
@@ -31,35 +33,54 @@ final class VolumeRoutes {
 
     private static void volumes(LeaderRoutes routes) {
         routes.get(Routes.VOLUMES, (admin, request) -> admin.volumeAdmin().all());
-        routes.get(Routes.VOLUME, (admin, request) -> admin.volumeAdmin().one(volumeName(request)));
+        routes.get(
+                Routes.VOLUME,
+                (admin, request) -> admin.volumeAdmin().one(NamedVolume.of(request)));
         routes.post(
                 Routes.VOLUMES,
-                (admin, request) ->
-                        admin.volumeAdmin().create(body(request, CreateVolumeRequest.class)));
+                (admin, request) -> {
+                    var body = body(request, CreateVolumeRequest.class);
+                    return admin.volumeAdmin().create(body, IdempotencyKey.of(request, body));
+                });
         routes.post(
                 Routes.VOLUME_SETTINGS,
                 (admin, request) ->
                         admin.volumeAdmin()
-                                .change(volumeName(request), body(request, VolumeSettings.class)));
+                                .change(
+                                        NamedVolume.of(request),
+                                        body(request, VolumeSettings.class)));
         routes.post(
                 Routes.VOLUME_SCHEDULE,
                 (admin, request) ->
                         admin.volumeAdmin()
                                 .schedule(
-                                        volumeName(request), body(request, ScheduleRequest.class)));
+                                        NamedVolume.of(request),
+                                        body(request, ScheduleRequest.class)));
         routes.post(
                 Routes.VOLUME_SIZE,
                 (admin, request) ->
                         admin.volumeAdmin()
-                                .resize(volumeName(request), body(request, ResizeRequest.class)));
-        routes.delete(
-                Routes.VOLUME,
+                                .resize(
+                                        NamedVolume.of(request),
+                                        body(request, ResizeRequest.class)));
+        routes.post(
+                Routes.VOLUME_RENAME,
                 (admin, request) ->
                         admin.volumeAdmin()
-                                .delete(
-                                        volumeName(request),
-                                        isSet(request, "now"),
-                                        isSet(request, "with-snapshots")));
+                                .rename(
+                                        NamedVolume.of(request),
+                                        body(request, RenameRequest.class)));
+        routes.delete(Routes.VOLUME, VolumeRoutes::delete);
+    }
+
+    private static void delete(ClusterAdmin admin, Context request) {
+        boolean now = isSet(request, "now");
+        boolean withSnapshots = isSet(request, "with-snapshots");
+        if (isSet(request, "deferred")) {
+            admin.volumeAdmin().deleteDeferred(NamedVolume.of(request), now, withSnapshots);
+        } else {
+            admin.volumeAdmin().delete(NamedVolume.of(request), now, withSnapshots);
+        }
     }
 
     private static void access(LeaderRoutes routes) {
@@ -70,17 +91,25 @@ final class VolumeRoutes {
                 Routes.VOLUME_EXPORT,
                 (admin, request) ->
                         admin.accessAdmin()
-                                .export(volumeName(request), body(request, ExportRequest.class)));
+                                .export(
+                                        NamedVolume.of(request),
+                                        body(request, ExportRequest.class),
+                                        HttpMessages.patience(request)));
         routes.delete(
                 Routes.VOLUME_EXPORT,
                 (admin, request) ->
                         admin.accessAdmin()
-                                .removeExport(volumeName(request), query(request, "gateway")));
+                                .removeExport(
+                                        NamedVolume.of(request),
+                                        query(request, "gateway"),
+                                        HttpMessages.patience(request)));
         routes.order(
                 Routes.VOLUME_DETACH,
                 (admin, request) ->
                         admin.accessAdmin()
-                                .detach(volumeName(request), body(request, DetachRequest.class)));
+                                .detach(
+                                        NamedVolume.of(request),
+                                        body(request, DetachRequest.class)));
     }
 
     private static void projects(LeaderRoutes routes) {
@@ -103,7 +132,9 @@ final class VolumeRoutes {
                 Routes.TRASH_RESTORE,
                 (admin, request) ->
                         admin.trashAdmin()
-                                .restore(volumeName(request), body(request, RestoreRequest.class)));
+                                .restore(
+                                        NamedVolume.of(request),
+                                        body(request, RestoreRequest.class)));
         routes.delete(
                 Routes.TRASH,
                 (admin, request) -> {
@@ -113,7 +144,8 @@ final class VolumeRoutes {
         routes.delete(
                 Routes.TRASHED,
                 (admin, request) ->
-                        admin.trashAdmin().purge(volumeName(request), queryNumber(request, "id")));
+                        admin.trashAdmin()
+                                .purge(NamedVolume.of(request), queryNumber(request, "id")));
     }
 
     /**

@@ -75,7 +75,15 @@ import io.mirach.model.ClusterImage;
     @JsonSubTypes.Type(value = NodeCommand.AddGateway.class, name = "add-gateway"),
     @JsonSubTypes.Type(value = NodeCommand.RemoveGateway.class, name = "remove-gateway"),
     @JsonSubTypes.Type(value = LevelCommand.Raising.class, name = "raising"),
-    @JsonSubTypes.Type(value = LevelCommand.Raised.class, name = "raised")
+    @JsonSubTypes.Type(value = LevelCommand.Raised.class, name = "raised"),
+    @JsonSubTypes.Type(value = VolumeCommand.RenameVolume.class, name = "rename-volume"),
+    @JsonSubTypes.Type(
+            value = VolumeCommand.TrashVolumeDeferred.class,
+            name = "trash-volume-deferred"),
+    @JsonSubTypes.Type(
+            value = SnapshotCommand.DeleteSnapshotDeferred.class,
+            name = "delete-snapshot-deferred"),
+    @JsonSubTypes.Type(value = CreateOnce.class, name = "create-once")
 })
 public sealed interface MetaCommand
         permits NodeCommand,
@@ -83,7 +91,8 @@ public sealed interface MetaCommand
                 VolumeCommand,
                 SnapshotCommand,
                 AccessCommand,
-                LevelCommand {
+                LevelCommand,
+                CreateOnce {
     /**
      * What this makes of a state. Pure; a refusal leaves the state as it is.
      *

@@ -21,6 +21,7 @@ import io.mirach.raft.NewerFormatException;
 import io.mirach.server.store.MetaStore;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,6 +38,7 @@ import java.util.function.Consumer;
  * state                format, counters, map version, cluster id, meta group and its members
  * node/NAME  group/ID  volume/ID  access/VOLUME-ID  gateway/NAME
  * level                from the first raise on
+ * receipt/KEY          from level 1 on
  * </pre>
  *
  * Values are JSON.
@@ -45,6 +47,7 @@ final class MetaRecords {
     private static final int FORMAT = 2;
     private static final String STATE = "state";
     private static final String LEVEL = "level";
+    private static final String RECEIPT = "receipt";
 
     /** The record under {@code state}. */
     private record Head(
@@ -80,6 +83,9 @@ final class MetaRecords {
         if (!from.level().equals(to.level())) {
             puts.put(LEVEL, json(to.level()));
         }
+        if (!from.receipts().equals(to.receipts())) {
+            addReceipts(from.receipts(), to.receipts(), puts, deletes);
+        }
         to.image()
                 .ifPresent(
                         image -> {
@@ -87,6 +93,22 @@ final class MetaRecords {
                             add(ClusterDelta.between(base, image), puts, deletes);
                         });
         return new Changes(puts, deletes);
+    }
+
+    private static void addReceipts(
+            Map<String, Receipt> from,
+            Map<String, Receipt> to,
+            Map<String, byte[]> puts,
+            List<String> deletes) {
+        to.forEach(
+                (key, receipt) -> {
+                    if (!receipt.equals(from.get(key))) {
+                        puts.put(RECEIPT + "/" + key, json(receipt));
+                    }
+                });
+        from.keySet().stream()
+                .filter(key -> !to.containsKey(key))
+                .forEach(key -> deletes.add(RECEIPT + "/" + key));
     }
 
     private static void add(ClusterDelta delta, Map<String, byte[]> puts, List<String> deletes) {
@@ -135,10 +157,15 @@ final class MetaRecords {
         Map<VolumeId, VolumeAccess> access = new HashMap<>();
         Map<String, Gateway> gateways = new HashMap<>();
         Map<String, Project> projects = new HashMap<>();
+        Map<String, Receipt> receipts = new HashMap<>();
         records.accept(
                 (key, value) -> {
                     switch (key.replaceFirst("/.*", "")) {
                         case STATE, LEVEL -> heads.put(key, value);
+                        case RECEIPT ->
+                                receipts.put(
+                                        key.substring(RECEIPT.length() + 1),
+                                        read(value, Receipt.class));
                         case "node" -> {
                             StorageNode node = read(value, StorageNode.class);
                             nodes.put(node.name(), node);
@@ -193,7 +220,7 @@ final class MetaRecords {
                 heads.containsKey(LEVEL)
                         ? read(heads.get(LEVEL), ClusterLevel.class)
                         : ClusterLevel.FIRST;
-        return new MetaState(image, head.counters(), level);
+        return new MetaState(image, head.counters(), level, Collections.unmodifiableMap(receipts));
     }
 
     private static Head readHead(byte[] value) {

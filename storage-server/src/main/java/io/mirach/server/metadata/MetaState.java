@@ -2,6 +2,7 @@ package io.mirach.server.metadata;
 
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -11,8 +12,13 @@ import java.util.Optional;
  * @param image empty until the cluster is formed
  * @param counters the ids to draw next
  * @param level beside the map, never in it: older releases read maps
+ * @param receipts by idempotency key; beside the map, too. Not copied: nobody changes it
  */
-public record MetaState(Optional<ClusterImage> image, Counters counters, ClusterLevel level) {
+public record MetaState(
+        Optional<ClusterImage> image,
+        Counters counters,
+        ClusterLevel level,
+        Map<String, Receipt> receipts) {
     /**
      * Ids are drawn from here and never used again.
      *
@@ -40,7 +46,7 @@ public record MetaState(Optional<ClusterImage> image, Counters counters, Cluster
     }
 
     public static final MetaState EMPTY =
-            new MetaState(Optional.empty(), Counters.FIRST, ClusterLevel.FIRST);
+            new MetaState(Optional.empty(), Counters.FIRST, ClusterLevel.FIRST, Map.of());
 
     public MetaState {
         Objects.requireNonNull(image, "image");
@@ -49,11 +55,15 @@ public record MetaState(Optional<ClusterImage> image, Counters counters, Cluster
     }
 
     MetaState with(ClusterImage next, Counters nextCounters) {
-        return new MetaState(Optional.of(next), nextCounters, level);
+        return new MetaState(Optional.of(next), nextCounters, level, receipts);
     }
 
     MetaState with(ClusterLevel next) {
-        return new MetaState(image, counters, next);
+        return new MetaState(image, counters, next, receipts);
+    }
+
+    MetaState with(Map<String, Receipt> next) {
+        return new MetaState(image, counters, level, next);
     }
 
     long version() {

@@ -18,7 +18,10 @@ final class RetentionChanges {
     private RetentionChanges() {}
 
     static MetaTransition delete(
-            MetaState state, ClusterImage image, SnapshotCommand.DeleteSnapshot command) {
+            MetaState state,
+            ClusterImage image,
+            SnapshotCommand.DeleteSnapshot command,
+            boolean deferred) {
         Volume volume = image.volumes().get(command.volume());
         if (volume == null || !volume.exists()) {
             return VolumeChanges.noSuchVolume(state, command.volume());
@@ -29,7 +32,12 @@ final class RetentionChanges {
         }
         Snapshot snapshot = volume.snapshot(command.snapshot()).orElseThrow();
         return kept(state, volume, snapshot, command.atMs())
-                .or(() -> CloneChanges.cloned(state, image, volume, Optional.of(snapshot)))
+                .or(
+                        () ->
+                                deferred
+                                        ? Optional.empty()
+                                        : CloneChanges.cloned(
+                                                state, image, volume, Optional.of(snapshot)))
                 .orElseGet(
                         () ->
                                 MetaTransition.to(

@@ -96,7 +96,22 @@ public sealed interface SnapshotCommand extends MetaCommand {
     record DeleteSnapshot(VolumeId volume, long snapshot, long atMs) implements SnapshotCommand {
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
-            return RetentionChanges.delete(state, image, this);
+            return RetentionChanges.delete(state, image, this, false);
+        }
+    }
+
+    /** The same though it has clones. Its blocks stay until they are gone or flattened. */
+    record DeleteSnapshotDeferred(VolumeId volume, long snapshot, long atMs)
+            implements SnapshotCommand {
+        @Override
+        public int level() {
+            return 1;
+        }
+
+        @Override
+        public MetaTransition apply(MetaState state, ClusterImage image) {
+            return RetentionChanges.delete(
+                    state, image, new DeleteSnapshot(volume, snapshot, atMs), true);
         }
     }
 

@@ -12,7 +12,10 @@ final class TrashChanges {
     private TrashChanges() {}
 
     static MetaTransition trash(
-            MetaState state, ClusterImage image, VolumeCommand.TrashVolume command) {
+            MetaState state,
+            ClusterImage image,
+            VolumeCommand.TrashVolume command,
+            boolean deferred) {
         Volume volume = image.volumes().get(command.volume());
         if (volume == null) {
             return VolumeChanges.noSuchVolume(state, command.volume());
@@ -21,7 +24,7 @@ final class TrashChanges {
             return MetaTransition.unchanged(state);
         }
         Optional<MetaTransition> refusal =
-                VolumeChanges.refusalToTrash(state, image, volume, command);
+                VolumeChanges.refusalToTrash(state, image, volume, command, deferred);
         if (refusal.isPresent()) {
             return refusal.get();
         }
@@ -69,8 +72,10 @@ final class TrashChanges {
                                 .trashed()
                                 .filter(trashed -> trashed.atMs() == command.trashedAtMs())
                                 .isPresent();
+        // Only a deferred deletion brings a volume with clones here.
         return meant
-                ? put(state, image, volume.inState(Volume.State.DELETING))
+                ? CloneChanges.cloned(state, image, volume, Optional.empty())
+                        .orElseGet(() -> put(state, image, volume.inState(Volume.State.DELETING)))
                 : MetaTransition.unchanged(state);
     }
 

@@ -95,6 +95,25 @@ final class VolumeChanges {
                 : MetaTransition.to(state, ImageEdit.put(image, changed));
     }
 
+    static MetaTransition rename(
+            MetaState state, ClusterImage image, VolumeCommand.RenameVolume command) {
+        Volume volume = image.volumes().get(command.volume());
+        if (volume == null || !volume.exists()) {
+            return noSuchVolume(state, command.volume());
+        }
+        if (volume.name().equals(command.name())) {
+            return MetaTransition.unchanged(state);
+        }
+        if (image.volumeNamed(command.name()).isPresent()) {
+            return exists(state, command.name());
+        }
+        return inUse(state, image, volume)
+                .orElseGet(
+                        () ->
+                                MetaTransition.to(
+                                        state, ImageEdit.put(image, volume.named(command.name()))));
+    }
+
     static MetaTransition opened(MetaState state, ClusterImage image, VolumeId id) {
         Volume volume = image.volumes().get(id);
         if (volume == null) {
@@ -145,10 +164,19 @@ final class VolumeChanges {
 
     /** Why a volume may not go to the trash, from where it is deleted without being asked. */
     static Optional<MetaTransition> refusalToTrash(
-            MetaState state, ClusterImage image, Volume volume, VolumeCommand.TrashVolume command) {
+            MetaState state,
+            ClusterImage image,
+            Volume volume,
+            VolumeCommand.TrashVolume command,
+            boolean deferred) {
         long snapshots = volume.snapshots().stream().filter(Snapshot::visible).count();
         return inUse(state, image, volume)
-                .or(() -> CloneChanges.cloned(state, image, volume, Optional.empty()))
+                .or(
+                        () ->
+                                deferred
+                                        ? Optional.empty()
+                                        : CloneChanges.cloned(
+                                                state, image, volume, Optional.empty()))
                 .or(() -> SnapshotChanges.refusalWhileTakenInSet(state, volume))
                 .or(
                         () ->

@@ -134,7 +134,35 @@ public sealed interface VolumeCommand extends MetaCommand {
             implements VolumeCommand {
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
-            return TrashChanges.trash(state, image, this);
+            return TrashChanges.trash(state, image, this, false);
+        }
+    }
+
+    /** The same though it has clones. It stays in the trash until they are gone or flattened. */
+    record TrashVolumeDeferred(VolumeId volume, boolean withSnapshots, long atMs, long keepMs)
+            implements VolumeCommand {
+        @Override
+        public int level() {
+            return 1;
+        }
+
+        @Override
+        public MetaTransition apply(MetaState state, ClusterImage image) {
+            return TrashChanges.trash(
+                    state, image, new TrashVolume(volume, withSnapshots, atMs, keepMs), true);
+        }
+    }
+
+    /** Refused while it is in use: NBD clients that connect anew ask for the name. */
+    record RenameVolume(VolumeId volume, String name) implements VolumeCommand {
+        @Override
+        public int level() {
+            return 1;
+        }
+
+        @Override
+        public MetaTransition apply(MetaState state, ClusterImage image) {
+            return VolumeChanges.rename(state, image, this);
         }
     }
 

@@ -106,7 +106,10 @@ public final class ClusterMember implements AutoCloseable {
         this.admin = metaServices.admin(heartbeats::lastAnswer);
         this.forwarding =
                 new LeaderForwarding(
-                        config.name(), heartbeats::leaderHttpAddress, threads.forwarding);
+                        config.name(),
+                        heartbeats::leaderHttpAddress,
+                        identity::level,
+                        threads.forwarding);
         NativeServer nativeServer = startNative(config, loops, metrics);
         opened.push(nativeServer::close);
         metrics.showReplicas(

@@ -29,8 +29,8 @@ public final class Upkeep {
                                 volume.lifecycle()
                                         .schedule()
                                         .ifPresent(s -> follow(s, image, volume, nowMs, steps));
-                            } else if (volume.lifecycle().trashed().orElseThrow().untilMs()
-                                    <= nowMs) {
+                            } else if (volume.lifecycle().trashed().orElseThrow().untilMs() <= nowMs
+                                    && image.clonesOf(volume.id()).findAny().isEmpty()) {
                                 steps.add(new VolumeStep.PurgeVolume(volume));
                             }
                         });

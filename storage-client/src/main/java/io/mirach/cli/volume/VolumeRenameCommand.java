@@ -1,0 +1,68 @@
+package io.mirach.cli.volume;
+
+import io.mirach.admin.AdminCall;
+import io.mirach.admin.AdminClient;
+import io.mirach.admin.RenameRequest;
+import io.mirach.admin.Routes;
+import io.mirach.admin.VolumeView;
+import io.mirach.cli.ChangeCommand;
+import io.mirach.model.Volume;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import java.io.PrintWriter;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** {@code mirach volume rename}. */
+@Command(
+        name = "rename",
+        description = {
+            "Give a volume another name. Its snapshots and clones stay.",
+            "Refused with VOLUME_IN_USE while it is attached: NBD clients know it by its name."
+        },
+        footer = {"", "Example:", "  mirach volume rename vm1 web1"})
+final class VolumeRenameCommand extends ChangeCommand {
+    @Parameters(index = "0", paramLabel = "VOLUME", description = "Its name so far.")
+    String name;
+
+    @Parameters(index = "1", paramLabel = "NAME", description = "Its new name.")
+    String newName;
+
+    private RenameRequest body() {
+        return new RenameRequest(VolumeCommands.checkedName(newName));
+    }
+
+    @Override
+    protected List<AdminCall> requests() {
+        return List.of(
+                AdminCall.post(
+                        Routes.path(Routes.VOLUME_RENAME, VolumeCommands.checkedName(name)),
+                        body()));
+    }
+
+    @Override
+    protected String check(AdminClient client) {
+        VolumeView volume = client.volume(name);
+        if (!volume.gateways().isEmpty()) {
+            throw new MirachException(
+                            ErrorCode.VOLUME_IN_USE,
+                            "volume " + name + " is at gateway " + volume.gateways().get(0))
+                    .withRemedy("mirach detach " + name);
+        }
+        if (client.volumes().stream()
+                .filter(
+                        other ->
+                                other.id() != volume.id() && other.state() != Volume.State.DELETING)
+                .anyMatch(other -> other.name().equals(newName))) {
+            throw new MirachException(
+                    ErrorCode.VOLUME_EXISTS, "there is a volume '" + newName + "' already");
+        }
+        return "rename volume " + name + " to " + newName;
+    }
+
+    @Override
+    protected void change(AdminClient client, PrintWriter out) {
+        out.println("renamed volume " + name + " to " + client.renameVolume(name, body()).name());
+    }
+}

@@ -1,0 +1,52 @@
+package io.mirach.server.admin;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.SerializationFeature;
+import io.javalin.http.Context;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.Json;
+import io.mirach.protocol.MirachException;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * What makes a repeated creation the first one.
+ *
+ * @param request a digest of path and body, however the JSON was spelt
+ */
+record IdempotencyKey(String key, String request) {
+    static final String HEADER = "Idempotency-Key";
+
+    private static final Pattern VALID = Pattern.compile("[ -~]{1,255}");
+
+    /**
+     * @param body as it was read from the request
+     */
+    static Optional<IdempotencyKey> of(Context request, Object body) {
+        return Optional.ofNullable(request.header(HEADER))
+                .map(key -> new IdempotencyKey(key, digest(List.of(request.path(), body))));
+    }
+
+    IdempotencyKey {
+        if (!VALID.matcher(key).matches()) {
+            throw new MirachException(
+                    ErrorCode.INVALID_ARGUMENT, HEADER + ": 1 to 255 printable ASCII characters");
+        }
+    }
+
+    private static String digest(Object request) {
+        try {
+            byte[] json =
+                    Json.mapper()
+                            .writer(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
+                            .writeValueAsBytes(request);
+            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(json));
+        } catch (JsonProcessingException | NoSuchAlgorithmException e) {
+            throw new IllegalStateException("no digest of " + request, e);
+        }
+    }
+}

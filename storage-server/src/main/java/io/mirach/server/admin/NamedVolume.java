@@ -1,0 +1,20 @@
+package io.mirach.server.admin;
+
+import io.javalin.http.Context;
+import io.mirach.model.ClusterImage;
+import io.mirach.model.Volume;
+import io.mirach.server.cluster.ClusterService;
+
+/** The volume in a request's path. */
+record NamedVolume(String name, IfMatch guard) {
+    static NamedVolume of(Context request) {
+        return new NamedVolume(HttpMessages.volumeName(request), IfMatch.of(request));
+    }
+
+    /** Fails with NO_SUCH_VOLUME or PRECONDITION_FAILED. */
+    Volume in(ClusterImage image) {
+        Volume volume = ClusterService.requireVolume(image, name);
+        guard.require("volume " + name, volume.id().value());
+        return volume;
+    }
+}

@@ -1,0 +1,250 @@
+package io.mirach.server.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.mirach.client.AttachedVolume;
+import io.mirach.client.MirachClient;
+import io.mirach.model.Attachment;
+import io.mirach.model.Volume;
+import io.mirach.server.InProcessCluster;
+import io.mirach.server.metadata.MetaFixtures;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Platforms call the API at once and again, at any node. */
+class RepeatedCallsIT {
+    private static final Duration SOON = Duration.ofSeconds(60);
+    private static final HttpClient HTTP = HttpClient.newHttpClient();
+    private static final AtomicInteger CALLS = new AtomicInteger();
+
+    @TempDir static Path folder;
+    private static InProcessCluster cluster;
+
+    @BeforeAll
+    static void start() throws IOException {
+        cluster = new InProcessCluster(folder, 3);
+        cluster.startAll();
+        cluster.init();
+        cluster.awaitHealthy();
+    }
+
+    @AfterAll
+    static void stop() {
+        cluster.close();
+        assertThat(cluster.failures).isEmpty();
+    }
+
+    /**
+     * @param line method, path below {@code /v1/}, and a body with apostrophes for quotes
+     */
+    private static CompletableFuture<HttpResponse<String>> send(String line, String... headers) {
+        String[] words = (line + " ").split(" ", 3);
+        String node = cluster.httpAddresses().get(CALLS.incrementAndGet() % 3);
+        HttpRequest.Builder request =
+                HttpRequest.newBuilder(URI.create("http://" + node + "/v1/" + words[1]))
+                        .method(
+                                words[0],
+                                HttpRequest.BodyPublishers.ofString(words[2].replace('\'', '"')));
+        if (headers.length > 0) {
+            request.headers(headers);
+        }
+        return HTTP.sendAsync(request.build(), HttpResponse.BodyHandlers.ofString());
+    }
+
+    /** Returns the answer's entity tag. As the manual advises, it repeats a request after 503. */
+    private static String call(int status, String line, String... headers) {
+        HttpResponse<String> answer =
+                await().atMost(SOON)
+                        .pollDelay(Duration.ZERO)
+                        .until(
+                                () -> send(line, headers).join(),
+                                given -> given.statusCode() != 503);
+        assertThat(answer.statusCode()).as("%s: %s", line, answer.body()).isEqualTo(status);
+        return answer.headers().firstValue("ETag").orElse("");
+    }
+
+    private static String create(String volume) {
+        return call(200, "POST volumes {'name': '" + volume + "', 'sizeBytes': 1048576}");
+    }
+
+    @Test
+    void aRepeatedCreationIsTheFirstOneAlsoUnderAnotherLeader() throws IOException {
+        List<String> creations =
+                List.of(
+                        "POST volumes {'name': 'once', 'sizeBytes': 1048576}",
+                        "POST volumes/once/snapshots {'name': 'one'}",
+                        "POST snapshots {'snapshots': ['once@two']}",
+                        "POST volumes/once/clones {'name': 'once-clone'}");
+        Map<String, String> tags = new HashMap<>();
+        for (String creation : creations) {
+            List<CompletableFuture<String>> atOnce =
+                    Stream.generate(
+                                    () ->
+                                            CompletableFuture.supplyAsync(
+                                                    () ->
+                                                            call(
+                                                                    200,
+                                                                    creation,
+                                                                    IdempotencyKey.HEADER,
+                                                                    creation),
+                                                    task -> new Thread(task).start()))
+                            .limit(6)
+                            .toList();
+            tags.put(creation, atOnce.get(0).join());
+            assertThat(atOnce).map(CompletableFuture::join).containsOnly(tags.get(creation));
+        }
+        int leader = cluster.indexOf(cluster.admin().status().metaLeader().orElseThrow());
+        cluster.stop(leader);
+        cluster.start(leader);
+        cluster.awaitHealthy();
+
+        for (String creation : creations) {
+            assertThat(call(200, creation, IdempotencyKey.HEADER, creation))
+                    .isEqualTo(tags.get(creation));
+            call(409, creation);
+        }
+        assertThat(cluster.admin().volume("once").snapshots()).isEqualTo(2);
+        call(
+                200,
+                "POST volumes {'sizeBytes':1048576,'name':'once'}",
+                IdempotencyKey.HEADER,
+                creations.get(0));
+        call(
+                409,
+                "POST volumes {'name': 'other', 'sizeBytes': 1048576}",
+                IdempotencyKey.HEADER,
+                creations.get(0));
+        call(400, creations.get(0), IdempotencyKey.HEADER, "k".repeat(256));
+    }
+
+    @Test
+    void noRouteChangesASuccessorOfTheSameName() {
+        String first = create("bill");
+        String firstSnapshot = call(200, "POST volumes/bill/snapshots {'name': 's'}");
+        assertThat(
+                        call(
+                                200,
+                                "POST volumes/bill/rename {'name': 'bill-old'}",
+                                IfMatch.HEADER,
+                                first))
+                .isEqualTo(first);
+        assertThat(call(200, "GET volumes/bill-old/snapshots/s")).isEqualTo(firstSnapshot);
+        String second = create("bill");
+        String secondSnapshot = call(200, "POST volumes/bill/snapshots {'name': 's'}");
+        call(409, "POST volumes/bill-old/rename {'name': 'bill'}");
+
+        Stream.of(
+                        "GET %s",
+                        "DELETE %s",
+                        "DELETE %s?deferred=true",
+                        "POST %s/rename {'name': 'x'}",
+                        "POST %s/size {'sizeBytes': 2097152}",
+                        "POST %s/settings {}",
+                        "POST %s/schedule {}",
+                        "POST %s/flatten",
+                        "POST %s/clones {'name': 'x'}",
+                        "POST %s/snapshots {'name': 'x'}",
+                        "POST %s/export {}",
+                        "DELETE %s/export",
+                        "POST %s/detach {'force': true}")
+                .forEach(line -> call(412, line.formatted("volumes/bill"), IfMatch.HEADER, first));
+        Stream.of(
+                        "GET %s",
+                        "DELETE %s",
+                        "GET %s/changes",
+                        "POST %s/rollback {}",
+                        "POST %s/protection {'on': true}")
+                .forEach(
+                        line ->
+                                call(
+                                        412,
+                                        line.formatted("volumes/bill/snapshots/s"),
+                                        IfMatch.HEADER,
+                                        firstSnapshot));
+        for (int node = 0; node < 3; node++) {
+            // As from a script whose variable is not set.
+            call(400, "DELETE volumes/bill?with-snapshots=true", IfMatch.HEADER, "");
+        }
+        call(400, "DELETE trash", IfMatch.HEADER, first);
+
+        call(204, "DELETE volumes/bill/snapshots/s", IfMatch.HEADER, secondSnapshot);
+        call(204, "DELETE volumes/bill", IfMatch.HEADER, first + ", " + second);
+        call(412, "DELETE trash/bill", IfMatch.HEADER, first);
+    }
+
+    @Test
+    void whatACloneRestsOnStaysUntilTheCloneIsFree() throws Exception {
+        create("base");
+        MirachClient client = cluster.client("deferring");
+        AttachedVolume base = client.attach("base", Attachment.Mode.READ_WRITE).join();
+        base.write(0, Unpooled.copyLong(42)).join();
+        call(409, "POST volumes/base/rename {'name': 'busy'}");
+        base.detach().join();
+        call(200, "POST volumes/base/snapshots {'name': 'gold'}");
+        call(200, "POST volumes/base/clones {'name': 'child', 'snapshot': 'gold'}");
+        call(409, "DELETE volumes/base/snapshots/gold");
+        call(204, "DELETE volumes/base/snapshots/gold?deferred=true");
+        call(404, "GET volumes/base/snapshots/gold");
+        call(409, "DELETE volumes/base?now=true");
+        call(204, "DELETE volumes/base?now=true&deferred=true");
+        create("base");
+        call(204, "DELETE trash");
+        call(409, "DELETE trash/base");
+
+        AttachedVolume child = client.attach("child", Attachment.Mode.READ_ONLY).join();
+        assertThat(firstLong(child)).isEqualTo(42);
+        call(200, "POST volumes/child/flatten");
+        await().atMost(SOON)
+                .until(
+                        () ->
+                                client.newestImage().join().volumes().values().stream()
+                                        .allMatch(Volume::exists));
+        assertThat(firstLong(child)).isEqualTo(42);
+    }
+
+    private static long firstLong(AttachedVolume volume) {
+        ByteBuf read = volume.read(0, Long.BYTES).join();
+        try {
+            return read.readLong();
+        } finally {
+            read.release();
+        }
+    }
+
+    @Test
+    void anExportAnswersWhenItsAttachmentIsLiveOrGone() throws Exception {
+        create("disk");
+        MirachClient gateway = cluster.client("gw1");
+        gateway.registerGateway(MetaFixtures.gateway("gw1"), List.of(), Optional.empty()).join();
+        call(400, "POST volumes/disk/export?wait=soon {}");
+        call(400, "POST volumes/disk/export?wait=2h {}");
+        call(504, "POST volumes/disk/export?wait=100ms {}");
+
+        CompletableFuture<HttpResponse<String>> live = send("POST volumes/disk/export?wait=60s {}");
+        AttachedVolume disk = gateway.attach("disk", Attachment.Mode.READ_WRITE).join();
+        assertThat(live.join().statusCode()).isEqualTo(200);
+        call(504, "DELETE volumes/disk/export?wait=100ms");
+        CompletableFuture<HttpResponse<String>> gone = send("DELETE volumes/disk/export?wait=true");
+        disk.detach().join();
+        assertThat(gone.join().statusCode()).isEqualTo(204);
+    }
+}
