@@ -252,47 +252,30 @@ public final class Cluster implements AutoCloseable {
     }
 
     /** Of one group: EQUAL, DIFFERENT or DAMAGED. */
-    VerificationView compareReplicas(int group) throws InterruptedException {
-        return new Comparison(group, () -> false).await().orElseThrow();
-    }
-
-    /**
-     * Of one group, as long as a node runs that may end: EQUAL, DIFFERENT or DAMAGED; empty if it
-     * has ended.
-     */
-    public Optional<VerificationView> compareReplicas(int group, ClusterNode mayEnd)
-            throws InterruptedException {
-        return new Comparison(group, () -> !mayEnd.isAlive()).await();
+    public VerificationView compareReplicas(int group) throws InterruptedException {
+        return new Comparison(group).await();
     }
 
     /** Of one group's replicas; ordered anew until it ends with every replica compared. */
     private final class Comparison {
         private final int group;
-        private final BooleanSupplier givenUp;
         private Optional<VerificationOrder> order = Optional.empty();
         private Optional<VerificationView> view = Optional.empty();
         private long orderedNanos;
 
-        /**
-         * @param givenUp ends it without a view
-         */
-        Comparison(int group, BooleanSupplier givenUp) {
+        Comparison(int group) {
             this.group = group;
-            this.givenUp = givenUp;
         }
 
-        Optional<VerificationView> await() throws InterruptedException {
+        VerificationView await() throws InterruptedException {
             Cluster.this.await(
                     "the replicas of placement group " + group + " to be compared",
                     this::isDone,
                     () -> view.map(VerificationView::toString).orElse("nothing is known"));
-            return givenUp.getAsBoolean() ? Optional.empty() : view;
+            return view.orElseThrow();
         }
 
         private boolean isDone() {
-            if (givenUp.getAsBoolean()) {
-                return true;
-            }
             if (order.isEmpty()) {
                 view = Optional.empty();
                 order = Optional.of(admin.verify(group));

@@ -196,11 +196,6 @@ public final class ClusterNode {
         shouldRun = false;
     }
 
-    /** It is to run, again. */
-    public void forbidEnd() {
-        shouldRun = true;
-    }
-
     /** Deletes all that it has, while it does not run. The data dir stays, which may be a mount. */
     public void emptyDataDir() {
         try (Stream<Path> tree = Files.walk(dataDir())) {

@@ -120,16 +120,16 @@ final class DamagedStore {
     private void awaitEqual() throws InterruptedException {
         for (int group = 1; group <= cluster.placementGroupCount(); group++) {
             long begun = scene.clock().nanoTime();
-            Optional<VerificationView> view = cluster.compareReplicas(group, victim);
-            while (view.filter(each -> each.verdict() != Verdict.EQUAL).isPresent()) {
-                requireRepairable(group, view.orElseThrow());
+            VerificationView view = cluster.compareReplicas(group);
+            while (view.verdict() != Verdict.EQUAL) {
+                requireRepairable(group, view);
                 if (scene.clock().nanoTime() - begun > REPAIR_LIMIT.toNanos()) {
                     throw new ChaosException(
-                            "placement group " + group + " is not repaired: " + view.get());
+                            "placement group " + group + " is not repaired: " + view);
                 }
                 look(List.of(cluster.group(group)));
                 scene.clock().pause(LOOK_INTERVAL);
-                view = cluster.compareReplicas(group, victim);
+                view = cluster.compareReplicas(group);
             }
             look(List.of(cluster.group(group)));
         }
