@@ -35,6 +35,7 @@
     <picocli.version>4.7.7</picocli.version>
     <jackson.version>2.23.0</jackson.version>
     <javalin.version>7.2.3</javalin.version>
+    <pcollections.version>4.0.2</pcollections.version>
     <slf4j.version>2.0.17</slf4j.version>
     <logback.version>1.5.20</logback.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
@@ -148,6 +149,11 @@
         <groupId>info.picocli</groupId>
         <artifactId>picocli</artifactId>
         <version>${picocli.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.pcollections</groupId>
+        <artifactId>pcollections</artifactId>
+        <version>${pcollections.version}</version>
       </dependency>
       <dependency>
         <groupId>io.javalin</groupId>

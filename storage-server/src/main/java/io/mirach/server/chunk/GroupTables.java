@@ -10,54 +10,63 @@ import io.mirach.server.store.format.LayerWork;
 import io.mirach.server.store.format.SnapshotRecord;
 import io.mirach.server.store.format.VolumeRecord;
 import io.mirach.server.store.read.StoredTables;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
-import java.util.Comparator;
-import java.util.HashMap;
+import java.util.Deque;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.pcollections.PMap;
+import org.pcollections.TreePMap;
 
 /**
  * The volumes, layers, snapshots and admissions of a placement group at one log position.
- * Immutable, so that readers check against one state while the next is being made; orders are rare.
+ * Immutable, so that readers check against one state while the next is being made. A question or a
+ * change costs what the volumes have that it concerns, however many others there are.
  */
 final class GroupTables {
-    private final Map<VolumeId, VolumeState> volumes;
-    private final Map<LayerId, LayerRecord> layers;
+    private final PMap<VolumeId, VolumeState> volumes;
+    private final LayerIndexes indexes;
 
-    private GroupTables(Map<VolumeId, VolumeState> volumes, Map<LayerId, LayerRecord> layers) {
+    private GroupTables(PMap<VolumeId, VolumeState> volumes, LayerIndexes indexes) {
         this.volumes = volumes;
-        this.layers = layers;
+        this.indexes = indexes;
     }
 
     static GroupTables of(StoredTables stored) {
-        Map<LayerId, LayerRecord> layers = new HashMap<>();
-        stored.layers().forEach(layer -> layers.put(layer.layer(), layer));
-        Map<VolumeId, VolumeState> volumes = new HashMap<>();
+        Map<VolumeId, List<LayerRecord>> layers =
+                stored.layers().stream().collect(Collectors.groupingBy(LayerRecord::volume));
+        Map<VolumeId, List<SnapshotRecord>> snapshots =
+                stored.snapshots().stream().collect(Collectors.groupingBy(SnapshotRecord::volume));
+        GroupTables tables =
+                new GroupTables(TreePMap.<VolumeId, VolumeState>empty(), LayerIndexes.EMPTY);
         for (VolumeRecord volume : stored.volumes()) {
-            volumes.put(
-                    volume.volume(),
-                    new VolumeState(
-                            volume,
-                            AdmissionRecord.none(volume.volume()),
-                            chain(layers, volume.head()),
-                            snapshotsOf(stored, volume.volume())));
+            VolumeId id = volume.volume();
+            Map<Long, LayerId> named =
+                    snapshots.getOrDefault(id, List.of()).stream()
+                            .collect(
+                                    Collectors.toMap(
+                                            SnapshotRecord::snapshotId, SnapshotRecord::layer));
+            tables =
+                    tables.put(VolumeState.of(volume))
+                            .edited(
+                                    id,
+                                    none ->
+                                            new VolumeLayers(
+                                                    id, layers.getOrDefault(id, List.of()), named));
         }
         for (AdmissionRecord admission : stored.admissions()) {
-            volumes.computeIfPresent(
-                    admission.volume(), (id, state) -> state.withAdmission(admission));
+            tables = tables.with(admission);
         }
-        return new GroupTables(volumes, layers);
-    }
-
-    private static Map<Long, LayerId> snapshotsOf(StoredTables stored, VolumeId volume) {
-        return stored.snapshots().stream()
-                .filter(snapshot -> snapshot.volume().equals(volume))
-                .collect(Collectors.toMap(SnapshotRecord::snapshotId, SnapshotRecord::layer));
+        return tables.withChains(tables.volumes.keySet());
     }
 
     Optional<VolumeState> volume(VolumeId volume) {
@@ -69,7 +78,15 @@ final class GroupTables {
     }
 
     Optional<LayerRecord> layer(LayerId layer) {
-        return Optional.ofNullable(layers.get(layer));
+        return ownerOf(layer).flatMap(owner -> owner.layers().layer(layer));
+    }
+
+    private Optional<VolumeState> ownerOf(LayerId layer) {
+        return found(indexes.owners(), layer.value()).findFirst();
+    }
+
+    private Stream<VolumeState> found(PairSet index, long key) {
+        return Arrays.stream(index.valuesOf(key)).mapToObj(VolumeId::new).map(volumes::get);
     }
 
     /** Whether {@code layer} may be named as the head of {@code state}'s volume. */
@@ -77,7 +94,7 @@ final class GroupTables {
         if (state.volume().head().equals(layer)) {
             return ErrorCode.OK;
         }
-        LayerRecord known = layers.get(layer);
+        LayerRecord known = layer(layer).orElse(null);
         // One that is older and not there was a head, and was merged with another since.
         boolean wasHead =
                 known == null
@@ -92,27 +109,33 @@ final class GroupTables {
      * @param snapshot the layer that was sealed for it. What it held may be in another one by now.
      */
     Optional<List<LayerId>> snapshotChain(VolumeState state, LayerId snapshot) {
-        return Optional.ofNullable(state.snapshots().get(snapshot.value())).map(this::chainOf);
+        return state.layers().holderOf(snapshot.value()).map(layer -> chainOf(state, layer));
     }
 
     /** The layer that holds a snapshot, of whatever volume: their ids are unique in the cluster. */
     Optional<LayerId> layerOfSnapshot(long snapshot) {
-        return volumes.values().stream()
-                .flatMap(state -> Optional.ofNullable(state.snapshots().get(snapshot)).stream())
+        return Stream.concat(
+                        found(indexes.owners(), snapshot),
+                        found(indexes.movedSnapshots(), snapshot))
+                .flatMap(state -> state.layers().holderOf(snapshot).stream())
                 .findFirst();
     }
 
     /** A layer that is known, and its older ones, newest first. */
     List<LayerId> chainOf(LayerId layer) {
-        return chain(layers, layer);
+        return chainOf(ownerOf(layer).orElseThrow(() -> broken(layer)), layer);
+    }
+
+    private LayerChain chainOf(VolumeState owner, LayerId layer) {
+        return owner.chain().from(layer).orElseGet(() -> walk(owner, layer));
     }
 
     /** The layers that rest on one. */
     List<LayerId> childrenOf(LayerId layer) {
-        return layers.values().stream()
-                .filter(each -> each.parent().equals(Optional.of(layer)))
-                .map(LayerRecord::layer)
+        return Stream.concat(ownerOf(layer).stream(), found(indexes.clones(), layer.value()))
+                .flatMapToLong(state -> state.layers().childrenOf(layer))
                 .sorted()
+                .mapToObj(LayerId::new)
                 .toList();
     }
 
@@ -121,10 +144,7 @@ final class GroupTables {
         VolumeState state = volumes.get(layer.volume());
         return state == null
                 ? List.of()
-                : state.snapshots().entrySet().stream()
-                        .filter(snapshot -> snapshot.getValue().equals(layer.layer()))
-                        .map(Map.Entry::getKey)
-                        .toList();
+                : state.layers().snapshotsOf(layer.layer()).boxed().toList();
     }
 
     /** Whether nobody can ask for a layer any more, but by what rests on it. */
@@ -132,22 +152,13 @@ final class GroupTables {
         return layer.sealed() && snapshotsOf(layer).isEmpty();
     }
 
-    /** Layers that nobody can ask for any more. */
-    List<LayerRecord> unwanted() {
-        Set<LayerId> named = new HashSet<>();
-        volumes.values().forEach(state -> named.addAll(state.snapshots().values()));
-        return layers.values().stream()
-                .filter(layer -> layer.sealed() && !named.contains(layer.layer()))
-                .sorted(Comparator.comparing(LayerRecord::layer))
-                .toList();
-    }
-
-    /** The layers with which something is under way. */
-    List<LayerRecord> atWork() {
-        return layers.values().stream()
-                .filter(layer -> layer.work().isPresent())
-                .sorted(Comparator.comparing(LayerRecord::layer))
-                .toList();
+    /**
+     * The layers that nobody can ask for any more, or with which something is under way; ascending.
+     */
+    List<LayerId> unsettled() {
+        List<LayerId> layers = new ArrayList<>();
+        indexes.unsettled().forEach((layer, volume) -> layers.add(new LayerId(layer)));
+        return layers;
     }
 
     /** Whether something is under way with a layer's blocks; of a merge, with either of both. */
@@ -162,14 +173,14 @@ final class GroupTables {
 
     /** The layer of a volume that rests on another volume's, if it is a clone. */
     Optional<LayerRecord> tiedLayer(VolumeId volume) {
-        return layers.values().stream()
-                .filter(layer -> layer.volume().equals(volume))
+        VolumeLayers own = own(volume);
+        return own.all()
                 .filter(
                         layer ->
                                 layer.parent()
-                                        .filter(p -> !layers.get(p).volume().equals(volume))
+                                        .filter(parent -> own.layer(parent).isEmpty())
                                         .isPresent())
-                .min(Comparator.comparing(LayerRecord::layer));
+                .findFirst();
     }
 
     int blocksPerExtent(LayerRecord layer) {
@@ -178,12 +189,7 @@ final class GroupTables {
 
     /** The layers that a snapshot of any volume rests on, newest first; UNKNOWN_LAYER if none. */
     List<LayerId> chainOfSnapshot(LayerId snapshot) {
-        return volumes.values().stream()
-                .flatMap(
-                        volume ->
-                                Optional.ofNullable(volume.snapshots().get(snapshot.value()))
-                                        .stream())
-                .findFirst()
+        return layerOfSnapshot(snapshot.value())
                 .map(this::chainOf)
                 .orElseThrow(
                         () ->
@@ -193,125 +199,150 @@ final class GroupTables {
 
     /** The layers that belong to a volume, without its parents'. */
     List<LayerId> layersOf(VolumeId volume) {
-        return layers.values().stream()
-                .filter(layer -> layer.volume().equals(volume))
-                .map(LayerRecord::layer)
-                .sorted()
-                .toList();
+        return own(volume).all().map(LayerRecord::layer).toList();
+    }
+
+    private VolumeLayers own(VolumeId volume) {
+        return volume(volume).map(VolumeState::layers).orElseGet(() -> VolumeLayers.none(volume));
     }
 
     /** Whether another volume's chain goes through a layer of this one. */
     boolean hasClones(VolumeId volume) {
-        return layers.values().stream()
-                .filter(layer -> !layer.volume().equals(volume))
-                .flatMap(layer -> layer.parent().stream())
-                .anyMatch(parent -> layers.get(parent).volume().equals(volume));
+        return clonesOf(volume).findAny().isPresent();
+    }
+
+    private Stream<VolumeId> clonesOf(VolumeId volume) {
+        return Arrays.stream(own(volume).ids())
+                .flatMap(layer -> Arrays.stream(indexes.clones().valuesOf(layer)))
+                .mapToObj(VolumeId::new);
+    }
+
+    /** A volume, its clones, and theirs. */
+    Set<VolumeId> descent(VolumeId volume) {
+        Set<VolumeId> all = new HashSet<>(Set.of(volume));
+        Deque<VolumeId> left = new ArrayDeque<>(all);
+        while (!left.isEmpty()) {
+            clonesOf(left.remove()).filter(all::add).forEach(left::add);
+        }
+        return all;
     }
 
     /** With another snapshot of a volume that is known. */
     GroupTables with(SnapshotRecord snapshot) {
-        Map<VolumeId, VolumeState> newVolumes = new HashMap<>(volumes);
-        newVolumes.computeIfPresent(snapshot.volume(), (id, state) -> state.withSnapshot(snapshot));
-        return new GroupTables(newVolumes, layers);
+        return edited(
+                snapshot.volume(),
+                own -> volumes.get(snapshot.volume()).withSnapshot(snapshot).layers());
     }
 
     /** With a volume's record and layers replaced or added. */
     GroupTables with(VolumeRecord volume, LayerRecord... changed) {
-        Map<LayerId, LayerRecord> newLayers = new HashMap<>(layers);
+        GroupTables next =
+                put(
+                        volume(volume.volume())
+                                .map(known -> known.with(volume))
+                                .orElseGet(() -> VolumeState.of(volume)));
         for (LayerRecord layer : changed) {
-            newLayers.put(layer.layer(), layer);
+            next = next.with(layer);
         }
-        Map<VolumeId, VolumeState> newVolumes = new HashMap<>(volumes);
-        Optional<VolumeState> known = volume(volume.volume());
-        newVolumes.put(
-                volume.volume(),
-                new VolumeState(
-                        volume,
-                        known.map(VolumeState::admission)
-                                .orElse(AdmissionRecord.none(volume.volume())),
-                        chain(newLayers, volume.head()),
-                        known.map(VolumeState::snapshots).orElse(Map.of())));
-        return new GroupTables(newVolumes, newLayers);
+        return next.withChains(Set.of(volume.volume()));
     }
 
     /** With other snapshots of a volume that is known. */
     GroupTables with(VolumeId volume, Map<Long, LayerId> snapshots) {
-        Map<VolumeId, VolumeState> newVolumes = new HashMap<>(volumes);
-        newVolumes.computeIfPresent(volume, (id, state) -> state.withSnapshots(snapshots));
-        return new GroupTables(newVolumes, layers);
+        return edited(volume, own -> own.withSnapshots(snapshots));
     }
 
-    /** With a layer changed, but for what it rests on. */
+    /** With a layer changed, but for its volume and what it rests on. */
     GroupTables with(LayerRecord changed) {
-        Map<LayerId, LayerRecord> newLayers = new HashMap<>(layers);
-        newLayers.put(changed.layer(), changed);
-        return new GroupTables(volumes, newLayers);
-    }
-
-    /** With a layer that rests on something else now. */
-    GroupTables rechained(LayerRecord changed) {
-        return with(changed).withChainsThrough(changed.layer());
-    }
-
-    /** Without a layer on which nothing rests. */
-    GroupTables withoutLayer(LayerId layer) {
-        Map<LayerId, LayerRecord> newLayers = new HashMap<>(layers);
-        newLayers.remove(layer);
-        return new GroupTables(volumes, newLayers);
-    }
-
-    /** With a layer gone, and another one in its place under what rested on it or was named so. */
-    GroupTables replaced(LayerId gone, LayerRecord successor) {
-        Map<LayerId, LayerRecord> newLayers = new HashMap<>(layers);
-        for (LayerId child : childrenOf(gone)) {
-            newLayers.computeIfPresent(
-                    child, (id, layer) -> layer.withParent(Optional.of(successor.layer())));
-        }
-        newLayers.remove(gone);
-        newLayers.put(successor.layer(), successor);
-        Map<VolumeId, VolumeState> newVolumes = new HashMap<>(volumes);
-        newVolumes.computeIfPresent(
-                successor.volume(), (id, state) -> state.withRenamed(gone, successor.layer()));
-        return new GroupTables(newVolumes, newLayers).withChainsThrough(gone);
-    }
-
-    private GroupTables withChainsThrough(LayerId changed) {
-        Map<VolumeId, VolumeState> newVolumes = new HashMap<>(volumes);
-        newVolumes.replaceAll(
-                (id, state) ->
-                        state.chain().contains(changed)
-                                ? state.withChain(chainOf(state.volume().head()))
-                                : state);
-        return new GroupTables(newVolumes, layers);
+        return edited(changed.volume(), own -> own.with(changed));
     }
 
     /** With another admission of a volume that is known. */
     GroupTables with(AdmissionRecord admission) {
-        Map<VolumeId, VolumeState> newVolumes = new HashMap<>(volumes);
-        newVolumes.computeIfPresent(
-                admission.volume(), (id, state) -> state.withAdmission(admission));
-        return new GroupTables(newVolumes, layers);
+        return volume(admission.volume()).map(state -> put(state.with(admission))).orElse(this);
+    }
+
+    /** With a layer that rests on something else now. */
+    GroupTables rechained(LayerRecord changed) {
+        return with(changed).withChains(readersOf(changed.layer()));
+    }
+
+    /** Without a layer on which nothing rests. */
+    GroupTables withoutLayer(LayerId layer) {
+        return layer(layer)
+                .map(known -> edited(known.volume(), own -> own.without(layer)))
+                .orElse(this);
+    }
+
+    /** With a layer gone, and another one in its place under what rested on it or was named so. */
+    GroupTables replaced(LayerId gone, LayerRecord successor) {
+        GroupTables next = this;
+        for (LayerId child : childrenOf(gone)) {
+            next = next.with(layer(child).orElseThrow().withParent(Optional.of(successor.layer())));
+        }
+        Map<Long, LayerId> renamed = own(successor.volume()).snapshots();
+        renamed.replaceAll((id, layer) -> layer.equals(gone) ? successor.layer() : layer);
+        // The successor may have been another volume's.
+        return next.withoutLayer(gone)
+                .withoutLayer(successor.layer())
+                .with(successor)
+                .with(successor.volume(), renamed)
+                .withChains(readersOf(gone));
     }
 
     GroupTables without(VolumeId volume) {
-        Map<VolumeId, VolumeState> newVolumes = new HashMap<>(volumes);
-        newVolumes.remove(volume);
-        Map<LayerId, LayerRecord> newLayers = new HashMap<>(layers);
-        newLayers.values().removeIf(layer -> layer.volume().equals(volume));
-        return new GroupTables(newVolumes, newLayers);
+        return new GroupTables(
+                volumes.minus(volume),
+                indexes.changed(volume, own(volume), VolumeLayers.none(volume)));
     }
 
-    private static List<LayerId> chain(Map<LayerId, LayerRecord> layers, LayerId head) {
-        List<LayerId> chain = new ArrayList<>();
-        Optional<LayerId> next = Optional.of(head);
-        while (next.isPresent()) {
-            LayerRecord layer = layers.get(next.get());
-            if (layer == null || chain.size() > layers.size()) {
-                throw new IllegalStateException("broken chain of layers at " + next.get());
-            }
-            chain.add(layer.layer());
-            next = layer.parent();
+    /** The volumes whose heads' chains go through a layer. */
+    private List<VolumeId> readersOf(LayerId layer) {
+        return descent(layer(layer).orElseThrow().volume()).stream()
+                .filter(volume -> volumes.get(volume).chain().contains(layer))
+                .toList();
+    }
+
+    /** With a state whose layers are as they were. */
+    private GroupTables put(VolumeState state) {
+        return new GroupTables(volumes.plus(state.volume().volume(), state), indexes);
+    }
+
+    private GroupTables edited(VolumeId volume, UnaryOperator<VolumeLayers> change) {
+        VolumeState state = volumes.get(volume);
+        VolumeLayers after = change.apply(state.layers());
+        return new GroupTables(
+                volumes.plus(volume, state.with(after)),
+                indexes.changed(volume, state.layers(), after));
+    }
+
+    private GroupTables withChains(Collection<VolumeId> outdated) {
+        GroupTables next = this;
+        for (VolumeId volume : outdated) {
+            VolumeState state = volumes.get(volume);
+            next = next.put(state.with(walk(state, state.volume().head())));
         }
-        return chain;
+        return next;
+    }
+
+    private LayerChain walk(VolumeState owner, LayerId top) {
+        Set<LayerId> chain = new LinkedHashSet<>();
+        VolumeLayers at = owner.layers();
+        Optional<LayerId> next = Optional.of(top);
+        while (next.isPresent()) {
+            LayerId layer = next.get();
+            if (!chain.add(layer)) {
+                throw broken(layer);
+            }
+            if (at.layer(layer).isEmpty()) {
+                at = ownerOf(layer).orElseThrow(() -> broken(layer)).layers();
+            }
+            next = at.layer(layer).orElseThrow().parent();
+        }
+        return LayerChain.of(chain.stream().mapToLong(LayerId::value));
+    }
+
+    private static IllegalStateException broken(LayerId layer) {
+        return new IllegalStateException("broken chain of layers at " + layer);
     }
 }

@@ -14,7 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeSet;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -83,11 +83,9 @@ final class MergePlan {
 
     /** The layers that there may be something to do for. */
     List<LayerId> candidates(GroupTables tables) {
-        TreeSet<LayerId> layers = new TreeSet<>();
-        tables.unwanted().forEach(layer -> layers.add(layer.layer()));
-        tables.atWork().forEach(layer -> layers.add(layer.layer()));
-        looks.keySet().retainAll(layers);
-        return List.copyOf(layers);
+        List<LayerId> layers = tables.unsettled();
+        looks.keySet().retainAll(Set.copyOf(layers));
+        return layers;
     }
 
     /** The tables were not what a step was for: it is to be looked again. */

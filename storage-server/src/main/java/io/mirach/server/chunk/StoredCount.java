@@ -11,6 +11,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -31,48 +32,72 @@ public final class StoredCount {
     private record Cell(VolumeId owner, int reader) {}
 
     private final ChunkStore store;
-    private final Readers readers = new Readers();
+    private final GroupTables tables;
+    private final Iterator<VolumeState> left;
+    private final Map<VolumeId, StoredShares> shares = new HashMap<>();
+    // All below of the volume that is being counted, and of its clones.
+    private Readers readers = new Readers();
     private final Map<LayerId, VolumeId> owners = new HashMap<>();
     private final Deque<Family> families = new ArrayDeque<>();
-    private final List<VolumeId> volumes = new ArrayList<>();
     private final Map<Cell, Long> counted = new HashMap<>();
     private long nextExtent;
 
     StoredCount(ChunkStore store, GroupTables tables) {
         this.store = store;
+        this.tables = tables;
+        this.left = tables.volumes().iterator();
+    }
+
+    /** Finds the families whose bottom layers are this volume's. */
+    private void begin(VolumeState root) {
+        shares.putIfAbsent(root.volume().volume(), StoredShares.NONE);
+        List<LayerRecord> bottoms =
+                root.layers().all().filter(layer -> layer.parent().isEmpty()).toList();
+        if (bottoms.isEmpty()) {
+            return;
+        }
         Map<LayerId, Integer> readersOf = new HashMap<>();
-        Map<VolumeId, Integer> blocksPerExtent = new HashMap<>();
-        for (VolumeState state : tables.volumes()) {
-            VolumeId volume = state.volume().volume();
-            volumes.add(volume);
-            blocksPerExtent.put(volume, state.volume().blocksPerExtent());
+        Map<LayerId, List<LayerRecord>> above = new HashMap<>();
+        for (VolumeId volume : tables.descent(root.volume().volume())) {
+            VolumeState state = tables.volume(volume).orElseThrow();
             readersOf.merge(state.volume().head(), readers.head(volume), readers::join);
             state.snapshots()
                     .forEach(
                             (id, layer) ->
                                     readersOf.merge(
                                             layer, readers.snapshot(volume, id), readers::join));
-        }
-        Map<LayerId, List<LayerRecord>> above = new HashMap<>();
-        List<LayerRecord> bottoms = new ArrayList<>();
-        for (VolumeState state : tables.volumes()) {
-            for (LayerId id : tables.layersOf(state.volume().volume())) {
-                LayerRecord layer = tables.layer(id).orElseThrow();
-                owners.put(id, layer.volume());
+            for (LayerRecord layer : state.layers().all().toList()) {
+                owners.put(layer.layer(), volume);
                 layer.parent()
-                        .ifPresentOrElse(
+                        .ifPresent(
                                 parent ->
                                         above.computeIfAbsent(parent, p -> new ArrayList<>())
-                                                .add(layer),
-                                () -> bottoms.add(layer));
+                                                .add(layer));
             }
         }
         for (LayerRecord bottom : bottoms) {
             families.add(
                     new Family(
                             new LayerTree(newestFirst(bottom, above, readersOf), readers::join),
-                            blocksPerExtent.get(bottom.volume())));
+                            root.volume().blocksPerExtent()));
         }
+    }
+
+    private void end() {
+        Map<VolumeId, List<StoredShares>> parts = new HashMap<>();
+        counted.forEach(
+                (cell, blocks) ->
+                        parts.computeIfAbsent(cell.owner(), owner -> new ArrayList<>())
+                                .add(
+                                        readers.shareOf(
+                                                cell.owner(),
+                                                cell.reader(),
+                                                blocks * Block.BYTES)));
+        parts.forEach(
+                (owner, its) -> shares.merge(owner, StoredShares.sum(its), StoredShares::plus));
+        counted.clear();
+        owners.clear();
+        readers = new Readers();
     }
 
     private static List<LayerTree.Layer> newestFirst(
@@ -104,6 +129,9 @@ public final class StoredCount {
 
     /** Counts on; returns whether all is counted. */
     public boolean step(int maxExtents) {
+        while (families.isEmpty() && left.hasNext()) {
+            begin(left.next());
+        }
         Family family = families.peek();
         if (family == null) {
             return true;
@@ -123,20 +151,15 @@ public final class StoredCount {
         if (next.isEmpty()) {
             families.remove();
         }
-        return families.isEmpty();
+        if (families.isEmpty()) {
+            end();
+        }
+        return families.isEmpty() && !left.hasNext();
     }
 
     /** What all layers of a volume's own store; of every volume that the group knows. */
     public Map<VolumeId, StoredShares> shares() {
-        Map<VolumeId, StoredShares> shares = new HashMap<>();
-        volumes.forEach(volume -> shares.put(volume, StoredShares.NONE));
-        counted.forEach(
-                (cell, blocks) ->
-                        shares.merge(
-                                cell.owner(),
-                                readers.shareOf(cell.owner(), cell.reader(), blocks * Block.BYTES),
-                                StoredShares::plus));
-        return shares;
+        return Map.copyOf(shares);
     }
 
     /** Numbers sets of readers as far as it matters who they are. */

@@ -10,7 +10,6 @@ import io.mirach.server.store.format.AdmissionRecord;
 import io.mirach.server.store.format.LayerRecord;
 import io.mirach.server.store.format.SnapshotRecord;
 import io.mirach.server.store.format.VolumeRecord;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -238,7 +237,8 @@ final class TableChanges {
         }
         long snapshot = missed.get().snapshot();
         // A head that is not newer than the snapshot stands for it.
-        return Optional.ofNullable(state.snapshots().get(snapshot))
+        return state.layers()
+                .holderOf(snapshot)
                 .or(() -> Optional.of(head).filter(h -> h.value() <= snapshot));
     }
 
@@ -263,7 +263,7 @@ final class TableChanges {
         if (known.isEmpty()) {
             return ErrorCode.NO_SUCH_VOLUME;
         }
-        Map<Long, LayerId> kept = new HashMap<>(known.get().snapshots());
+        Map<Long, LayerId> kept = known.get().snapshots();
         kept.keySet().removeIf(id -> id <= order.through() && !order.kept().contains(id));
         for (long id : known.get().snapshots().keySet()) {
             if (!kept.containsKey(id)) {

@@ -9,52 +9,49 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.server.store.format.AdmissionRecord;
 import io.mirach.server.store.format.SnapshotRecord;
 import io.mirach.server.store.format.VolumeRecord;
-import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 
 /**
  * A volume with all that a request is checked against. Immutable.
  *
  * @param chain the head and its older layers, newest first
- * @param snapshots the layer of each snapshot, by id
  */
 record VolumeState(
-        VolumeRecord volume,
-        AdmissionRecord admission,
-        List<LayerId> chain,
-        Map<Long, LayerId> snapshots) {
-    VolumeState {
-        Objects.requireNonNull(volume, "volume");
-        Objects.requireNonNull(admission, "admission");
-        chain = List.copyOf(chain);
-        snapshots = Map.copyOf(snapshots);
+        VolumeRecord volume, AdmissionRecord admission, LayerChain chain, VolumeLayers layers) {
+    /** Without layers. */
+    static VolumeState of(VolumeRecord volume) {
+        return new VolumeState(
+                volume,
+                AdmissionRecord.none(volume.volume()),
+                LayerChain.NONE,
+                VolumeLayers.none(volume.volume()));
     }
 
-    VolumeState withAdmission(AdmissionRecord newAdmission) {
-        return new VolumeState(volume, newAdmission, chain, snapshots);
+    /** The layer of each snapshot, by id; a copy. */
+    Map<Long, LayerId> snapshots() {
+        return layers.snapshots();
     }
 
-    VolumeState withSnapshots(Map<Long, LayerId> newSnapshots) {
-        return new VolumeState(volume, admission, chain, newSnapshots);
+    VolumeState with(VolumeRecord next) {
+        return new VolumeState(next, admission, chain, layers);
     }
 
-    VolumeState withChain(List<LayerId> newChain) {
-        return new VolumeState(volume, admission, newChain, snapshots);
+    VolumeState with(AdmissionRecord next) {
+        return new VolumeState(volume, next, chain, layers);
     }
 
-    /** The snapshots of one layer are another one's now. */
-    VolumeState withRenamed(LayerId old, LayerId now) {
-        Map<Long, LayerId> renamed = new HashMap<>(snapshots);
-        renamed.replaceAll((id, layer) -> layer.equals(old) ? now : layer);
-        return withSnapshots(renamed);
+    VolumeState with(LayerChain next) {
+        return new VolumeState(volume, admission, next, layers);
+    }
+
+    VolumeState with(VolumeLayers next) {
+        return new VolumeState(volume, admission, chain, next);
     }
 
     VolumeState withSnapshot(SnapshotRecord snapshot) {
-        Map<Long, LayerId> more = new HashMap<>(snapshots);
+        Map<Long, LayerId> more = snapshots();
         more.put(snapshot.snapshotId(), snapshot.layer());
-        return new VolumeState(volume, admission, chain, more);
+        return with(layers.withSnapshots(more));
     }
 
     ErrorCode checkWriter(Epoch epoch) {

@@ -1,7 +1,8 @@
 package io.mirach.server.store;
 
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 
 /**
  * The bytes that a volume's own layers store, by who reads them; each byte counts once. Before
@@ -26,14 +27,21 @@ public record StoredShares(
     }
 
     public StoredShares plus(StoredShares other) {
-        Map<Long, Long> snapshots = new TreeMap<>(snapshotBytes);
-        other.snapshotBytes.forEach((id, bytes) -> snapshots.merge(id, bytes, Long::sum));
+        return sum(List.of(this, other));
+    }
+
+    public static StoredShares sum(List<StoredShares> parts) {
+        Map<Long, Long> snapshots = new HashMap<>();
+        parts.forEach(
+                part ->
+                        part.snapshotBytes.forEach(
+                                (id, bytes) -> snapshots.merge(id, bytes, Long::sum)));
         return new StoredShares(
-                headBytes + other.headBytes,
+                parts.stream().mapToLong(StoredShares::headBytes).sum(),
                 snapshots,
-                sharedBytes + other.sharedBytes,
-                cloneBytes + other.cloneBytes,
-                unreadBytes + other.unreadBytes);
+                parts.stream().mapToLong(StoredShares::sharedBytes).sum(),
+                parts.stream().mapToLong(StoredShares::cloneBytes).sum(),
+                parts.stream().mapToLong(StoredShares::unreadBytes).sum());
     }
 
     public long totalBytes() {

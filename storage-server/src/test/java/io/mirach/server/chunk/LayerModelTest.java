@@ -322,6 +322,7 @@ class LayerModelTest {
         }
 
         void requireModels(Replica replica) {
+            PlainTables.requireSame(replica.machine.tables(), replica.machine.store().tables());
             for (Guest guest : guests) {
                 VolumeState state = volume(replica, guest.volume);
                 requireEqual(replica, state.chain(), guest.model);
@@ -365,7 +366,7 @@ class LayerModelTest {
             }
             assertThat(last.waitingBlocks()).isZero();
             GroupTables tables = first.machine.tables();
-            for (LayerRecord layer : tables.unwanted()) {
+            for (LayerRecord layer : RandomMerges.unwanted(tables)) {
                 List<LayerId> children = tables.childrenOf(layer.layer());
                 boolean stays =
                         children.size() > 1 || !tables.layer(children.get(0)).get().sealed();

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.stream.Stream;
 
 /**
  * Makes steps of merging, in any direction and size, with which a leader might go on that has
@@ -24,8 +25,8 @@ final class RandomMerges {
 
     /** A step; empty if there is nothing to merge. */
     Optional<ByteBuf> command(GroupTables tables) {
-        List<LayerRecord> layers = new ArrayList<>(tables.unwanted());
-        layers.addAll(tables.atWork());
+        List<LayerRecord> layers = new ArrayList<>(unwanted(tables));
+        unsettled(tables).filter(layer -> layer.work().isPresent()).forEach(layers::add);
         return layers.isEmpty()
                 ? Optional.empty()
                 : command(tables, layers.get(random.nextInt(layers.size())));
@@ -63,5 +64,13 @@ final class RandomMerges {
                         new ChunkCommand.MergeLayers(
                                 layer.layer(), child, next.kind(), next.nextBlock(), maxBlocks),
                         ByteBufAllocator.DEFAULT));
+    }
+
+    static List<LayerRecord> unwanted(GroupTables tables) {
+        return unsettled(tables).filter(tables::isUnwanted).toList();
+    }
+
+    private static Stream<LayerRecord> unsettled(GroupTables tables) {
+        return tables.unsettled().stream().map(layer -> tables.layer(layer).orElseThrow());
     }
 }
