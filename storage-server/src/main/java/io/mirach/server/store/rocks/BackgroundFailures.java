@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -31,7 +32,7 @@ public final class BackgroundFailures implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BackgroundFailures.class);
     private static final long INTERVAL_MS = 100;
     // RocksDB counts a failure just before it logs it. A disk that fails takes no log either.
-    private static final int LOOKS_FOR_A_CAUSE = 30;
+    private static final long CAUSE_NANOS = TimeUnit.SECONDS.toNanos(3);
     private static final String PROBE = "probe";
 
     private final RocksDB db;
@@ -44,7 +45,7 @@ public final class BackgroundFailures implements AutoCloseable {
     private volatile Optional<StoreException> fatal = Optional.empty();
     // Under this.
     private long judged;
-    private int looksInVain;
+    private OptionalLong unexplainedSinceNanos = OptionalLong.empty();
 
     /** Watches a RocksDB that has just been opened in {@code dir}. Close it before RocksDB. */
     public BackgroundFailures(
@@ -115,15 +116,21 @@ public final class BackgroundFailures implements AutoCloseable {
     }
 
     private void judgeUpTo(long counted) throws RocksDBException {
+        long now = System.nanoTime();
         Map<Long, FailedJob> jobs = loggedJobs();
         while (judged < counted && jobs.containsKey(judged + 1)) {
             judged++;
-            looksInVain = 0;
+            unexplainedSinceNanos = OptionalLong.empty();
             judge(jobs.get(judged));
         }
-        if (judged < counted && ++looksInVain >= LOOKS_FOR_A_CAUSE) {
+        if (judged == counted) {
+            return;
+        }
+        if (unexplainedSinceNanos.isEmpty()) {
+            unexplainedSinceNanos = OptionalLong.of(System.nanoTime());
+        } else if (now - unexplainedSinceNanos.getAsLong() >= CAUSE_NANOS) {
             judged++;
-            looksInVain = 0;
+            unexplainedSinceNanos = OptionalLong.empty();
             judgeUnlogged();
         }
     }

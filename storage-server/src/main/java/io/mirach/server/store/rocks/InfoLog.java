@@ -61,7 +61,7 @@ final class InfoLog {
         return jobs;
     }
 
-    /** Of a few files of 1 MiB. */
+    /** Those about the ends of jobs, out of a few files of 1 MiB. */
     private List<String> lines() throws IOException {
         List<Path> rolled = rolled();
         List<String> lines = new ArrayList<>();
@@ -78,7 +78,10 @@ final class InfoLog {
     private static List<String> lines(Path file) throws IOException {
         String text = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
         // The last line may be half written.
-        return text.substring(0, text.lastIndexOf('\n') + 1).lines().toList();
+        return text.substring(0, text.lastIndexOf('\n') + 1)
+                .lines()
+                .filter(line -> line.contains("compacted to") || line.contains("Waiting after"))
+                .toList();
     }
 
     /** Oldest first: their names end with the time. */
