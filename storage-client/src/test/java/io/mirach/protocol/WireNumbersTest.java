@@ -30,7 +30,8 @@ class WireNumbersTest {
                                 + " NO_SUCH_NODE=63 NO_SUCH_PLACEMENT_GROUP=64 NO_SUCH_GATEWAY=65"
                                 + " NOT_ENOUGH_NODES=66 NOT_ATTACHED=67 INVALID_ARGUMENT=80"
                                 + " UNSUPPORTED_VERSION=81 MALFORMED=82 FRAME_TOO_LARGE=83"
-                                + " INTERNAL=84 CONFLICT=85 INVALID_CONFIG=86");
+                                + " INTERNAL=84 CONFLICT=85 INVALID_CONFIG=86"
+                                + " PRECONDITION_FAILED=87");
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.mirach.cli.cluster;
 
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.NodeView;
 import io.mirach.admin.Routes;
 import io.mirach.admin.StatusView;
 import io.mirach.admin.UpgradeView;
@@ -37,16 +38,12 @@ final class ClusterUpgradeCommand extends ChangeCommand {
 
     private static UpgradeView look(AdminClient client) {
         StatusView status = client.status();
-        return status.upgrade()
-                .orElseThrow(
-                        () ->
-                                new MirachException(
-                                                ErrorCode.CONFLICT,
-                                                "node "
-                                                        + status.metaLeader().orElse("?")
-                                                        + " runs an older release")
-                                        .withRemedy(
-                                                "run the new release on all nodes and gateways, and repeat this"));
+        return status.upgrade().orElseThrow(() -> older(status.metaLeader().orElse("?")));
+    }
+
+    private static MirachException older(String node) {
+        return new MirachException(ErrorCode.CONFLICT, "node " + node + " runs an older release")
+                .withRemedy("run the new release on all nodes and gateways, and repeat this");
     }
 
     @Override
@@ -62,6 +59,11 @@ final class ClusterUpgradeCommand extends ChangeCommand {
     protected void change(AdminClient client, PrintWriter out) throws InterruptedException {
         UpgradeView view = look(client);
         if (!view.upToDate()) {
+            NodeView asked = client.node();
+            if (asked.level().isEmpty()) {
+                // It would not know the route.
+                throw older(asked.name());
+            }
             client.upgrade();
             view =
                     progress()

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
@@ -104,8 +105,11 @@ final class StatusAdmin {
     UpgradeView raiseLevel() throws InterruptedException {
         leader.awaitObserved();
         leader.awaitReady();
-        while (upgrade.awaitsClients() && observations.gatheringMs() < HEARING_MS) {
+        long begun = System.nanoTime();
+        long waitedMs = 0;
+        while (waitedMs < HEARING_MS && upgrade.awaitsNews(waitedMs)) {
             observations.awaitNews(POLL_MS);
+            waitedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun);
         }
         MetaLeader.join(upgrade.begin(), MetaLeader.CHANGE_TIMEOUT_MS);
         return upgrade.view();

@@ -125,10 +125,19 @@ public final class Upgrade {
                 .collect(Collectors.toSet());
     }
 
-    /** Whether a client may be live of which this leader knows no level. */
-    public boolean awaitsClients() {
+    /**
+     * Whether a raise has to wait for news: of a client that may be live and whose level is not
+     * known, or of a node, which may have gone back to an older release since it was heard.
+     *
+     * @param waitedMs since the order
+     */
+    public boolean awaitsNews(long waitedMs) {
+        ClusterImage image = map.image();
         return meta.state().level().required() < ClusterLevel.NEWEST
-                && !clientLevels.keySet().containsAll(liveClients(map.image()));
+                && (!clientLevels.keySet().containsAll(liveClients(image))
+                        || image.nodes().keySet().stream()
+                                .filter(observations::isUp)
+                                .anyMatch(node -> observations.unheardMs(node) >= waitedMs));
     }
 
     private Optional<NodeHeartbeat> heartbeat(StorageNode node) {

@@ -81,6 +81,16 @@ class UpgradeTest {
     }
 
     @Test
+    void onlyHeartbeatsAfterTheOrderCount() {
+        beat(0, 1, 2, 3);
+        nanos += Duration.ofSeconds(1).toNanos();
+        beat(0, 1, 2);
+        assertThat(upgrade.awaitsNews(500)).isTrue();
+        beat(0, 3);
+        assertThat(upgrade.awaitsNews(500)).isFalse();
+    }
+
+    @Test
     void nodesThatAreOldOrDownKeepTheLevel() {
         beat(0, 1);
         observations.heard(
