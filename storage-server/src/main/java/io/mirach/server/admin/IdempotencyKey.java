@@ -6,12 +6,12 @@ import io.javalin.http.Context;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
+import io.mirach.server.metadata.CreateOnce;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /**
  * What makes a repeated creation the first one.
@@ -20,8 +20,6 @@ import java.util.regex.Pattern;
  */
 record IdempotencyKey(String key, String request) {
     static final String HEADER = "Idempotency-Key";
-
-    private static final Pattern VALID = Pattern.compile("[ -~]{1,255}");
 
     /**
      * @param body as it was read from the request
@@ -32,7 +30,7 @@ record IdempotencyKey(String key, String request) {
     }
 
     IdempotencyKey {
-        if (!VALID.matcher(key).matches()) {
+        if (!CreateOnce.isKey(key)) {
             throw new MirachException(
                     ErrorCode.INVALID_ARGUMENT, HEADER + ": 1 to 255 printable ASCII characters");
         }

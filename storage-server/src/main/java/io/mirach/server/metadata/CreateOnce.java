@@ -6,6 +6,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.regex.Pattern;
 
 /**
  * A creation that takes effect once for its key; a repetition gets the first one's reply. One that
@@ -16,6 +17,13 @@ import java.util.Map;
  */
 public record CreateOnce(String key, String request, int receiptsKept, MetaCommand creation)
         implements MetaCommand {
+    private static final Pattern KEY = Pattern.compile("[ -~]{1,255}");
+
+    /** Whether it has 1 to 255 printable ASCII characters. */
+    public static boolean isKey(String text) {
+        return KEY.matcher(text).matches();
+    }
+
     @Override
     public int level() {
         return Math.max(1, creation.level());
@@ -23,6 +31,10 @@ public record CreateOnce(String key, String request, int receiptsKept, MetaComma
 
     @Override
     public MetaTransition apply(MetaState state, ClusterImage image) {
+        if (!isKey(key) || receiptsKept < 1) {
+            return MetaTransition.refuse(
+                    state, ErrorCode.INVALID_ARGUMENT, "no receipt can be kept under this key");
+        }
         Receipt known = state.receipts().get(key);
         if (known != null) {
             return new MetaTransition(state, known.answer(request));

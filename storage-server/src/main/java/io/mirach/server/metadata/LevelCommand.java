@@ -22,6 +22,12 @@ public sealed interface LevelCommand extends MetaCommand {
      * @param able the data dirs of nodes that can
      */
     record Raising(int to, Set<UUID> able) implements LevelCommand {
+        /** No leader begins a raise that would lock out its own release. */
+        @Override
+        public int level() {
+            return to > ClusterLevel.NEWEST ? to : 0;
+        }
+
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             ClusterLevel now = state.level();

@@ -9,6 +9,7 @@ import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeName;
 import io.mirach.protocol.ErrorCode;
 import java.util.List;
 import java.util.Optional;
@@ -100,6 +101,12 @@ final class VolumeChanges {
         Volume volume = image.volumes().get(command.volume());
         if (volume == null || !volume.exists()) {
             return noSuchVolume(state, command.volume());
+        }
+        if (!VolumeName.isValid(command.name())) {
+            return MetaTransition.refuse(
+                    state,
+                    ErrorCode.INVALID_ARGUMENT,
+                    "'" + command.name() + "' is not a volume name");
         }
         if (volume.name().equals(command.name())) {
             return MetaTransition.unchanged(state);

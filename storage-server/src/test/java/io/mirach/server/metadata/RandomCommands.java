@@ -112,6 +112,8 @@ final class RandomCommands {
             return JSON.numberNode(1 + random.nextInt(4));
         } else if (type == int.class || type == Integer.class) {
             return JSON.numberNode((int) NUMBERS[random.nextInt(NUMBERS.length)]);
+        } else if (type == MetaCommand.class) {
+            return next(kinds().get(random.nextInt(kinds().size())));
         } else if (type.isRecord()) {
             return record(type);
         }
