@@ -52,12 +52,15 @@ public final class Upgrade {
         clientLevels.clear();
     }
 
-    /** A client tells its level. Fails with UNSUPPORTED_VERSION if that is too low to take part. */
+    /**
+     * A client tells its level. Fails with CONFLICT if that is too low to take part. After
+     * UNSUPPORTED_VERSION a client would ask the other nodes until its time is over.
+     */
     void admit(String client, OptionalInt told) {
         int required = meta.state().level().required();
         if (told.orElse(0) < required) {
             throw new MirachException(
-                            ErrorCode.UNSUPPORTED_VERSION,
+                            ErrorCode.CONFLICT,
                             "'"
                                     + client
                                     + "' runs a release of level "
