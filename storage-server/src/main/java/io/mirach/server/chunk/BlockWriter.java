@@ -6,7 +6,6 @@ import io.mirach.protocol.Checksum;
 import io.mirach.server.store.ChunkBatch;
 import io.mirach.server.store.ChunkStore;
 import io.mirach.server.store.copy.BlockCopy;
-import io.mirach.server.store.format.Bitmap;
 import io.mirach.server.store.format.ExtentRecord;
 import io.mirach.server.store.read.StoredBlock;
 import io.netty.buffer.ByteBuf;
@@ -15,8 +14,10 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.IntFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -248,7 +249,7 @@ final class BlockWriter {
             return;
         }
         long block = Block.indexOf(fromBytes);
-        if (locate(volume, block, 0) == null) {
+        if (locate(volume, block).isEmpty()) {
             return;
         }
         ByteBuf patched = patchable();
@@ -288,7 +289,7 @@ final class BlockWriter {
             }
         }
         record.setAbsent(from, end, logIndex);
-        extents.changed(head, extent);
+        extents.changedHead(head, extent);
     }
 
     private void putPatched(
@@ -300,7 +301,7 @@ final class BlockWriter {
 
     private void put(VolumeState volume, long block, Pending value, boolean keepZeroes) {
         if (!keepZeroes && isZero(value)) {
-            makeHole(volume, block);
+            makeHoles(volume, block, block + 1);
             return;
         }
         LayerId head = volume.volume().head();
@@ -321,95 +322,55 @@ final class BlockWriter {
             store(head, block, value);
         }
         record.setPresent(bit, logIndex);
-        extents.changed(head, extent);
+        extents.changedHead(head, extent);
     }
 
-    /** As {@link #makeHole} for a run within an extent: each older layer is looked at once. */
+    /**
+     * For a run within an extent: a marker where an older layer has the block, else nothing at all.
+     */
     private void makeHoles(VolumeState volume, long firstBlock, long endBlock) {
         LayerId head = volume.volume().head();
         int blocksPerExtent = volume.volume().blocksPerExtent();
         long extent = firstBlock / blocksPerExtent;
-        int from = (int) (firstBlock % blocksPerExtent);
-        int end = from + (int) (endBlock - firstBlock);
-        Bitmap below = valuesBelow(volume, extent, blocksPerExtent);
+        IntFunction<Optional<LayerId>> below = extents.belowHead(volume, extent);
         ExtentRecord record = extents.get(head, extent, blocksPerExtent);
-        for (int bit = from; bit < end; bit++) {
-            long block = firstBlock + bit - from;
-            if (below.get(bit)) {
+        for (long block = firstBlock; block < endBlock; block++) {
+            int bit = (int) (block - extent * blocksPerExtent);
+            if (below.apply(bit).isPresent()) {
                 if (!record.isZero(bit)) {
                     batch.putZeroMarker(head, block);
                     record.setZero(bit, logIndex);
-                    extents.changed(head, extent);
+                    extents.changedHead(head, extent);
                 }
             } else if (record.isPresent(bit) || record.isZero(bit)) {
                 batch.deleteBlock(head, block);
                 record.setAbsent(bit, logIndex);
-                extents.changed(head, extent);
+                extents.changedHead(head, extent);
             }
         }
     }
 
-    /** The blocks of an extent of which the layers below the head show a value. */
-    private Bitmap valuesBelow(VolumeState volume, long extent, int blocksPerExtent) {
-        Bitmap values = new Bitmap(blocksPerExtent);
-        Bitmap decided = new Bitmap(blocksPerExtent);
-        List<LayerId> chain = volume.chain();
-        for (LayerId layer : chain.subList(1, chain.size())) {
-            ExtentRecord record = extents.get(layer, extent, blocksPerExtent);
-            values.addAllExcept(record.present(), decided);
-            decided.addAll(record.present());
-            decided.addAll(record.zero());
-        }
-        return values;
-    }
-
-    /** A marker if an older layer has the block, else nothing at all. */
-    private void makeHole(VolumeState volume, long block) {
+    /** The newest layer that holds a value of the block; empty if it is a hole. */
+    private Optional<LayerId> locate(VolumeState volume, long block) {
         LayerId head = volume.volume().head();
         int blocksPerExtent = volume.volume().blocksPerExtent();
-        long extent = block / blocksPerExtent;
         int bit = (int) (block % blocksPerExtent);
-        ExtentRecord record = extents.get(head, extent, blocksPerExtent);
-        if (locate(volume, block, 1) != null) {
-            if (!record.isZero(bit)) {
-                batch.putZeroMarker(head, block);
-                record.setZero(bit, logIndex);
-                extents.changed(head, extent);
-            }
-        } else if (record.isPresent(bit) || record.isZero(bit)) {
-            batch.deleteBlock(head, block);
-            record.setAbsent(bit, logIndex);
-            extents.changed(head, extent);
+        ExtentRecord record = extents.get(head, block / blocksPerExtent, blocksPerExtent);
+        if (record.isPresent(bit)) {
+            return Optional.of(head);
         }
-    }
-
-    /**
-     * The newest layer that holds a value of the block, from a depth of the chain on; null if it is
-     * a hole there.
-     */
-    private LayerId locate(VolumeState volume, long block, int fromDepth) {
-        int blocksPerExtent = volume.volume().blocksPerExtent();
-        int bit = (int) (block % blocksPerExtent);
-        List<LayerId> chain = volume.chain();
-        for (int depth = fromDepth; depth < chain.size(); depth++) {
-            ExtentRecord record =
-                    extents.get(chain.get(depth), block / blocksPerExtent, blocksPerExtent);
-            if (record.isPresent(bit)) {
-                return chain.get(depth);
-            }
-            if (record.isZero(bit)) {
-                return null;
-            }
-        }
-        return null;
+        return record.isZero(bit)
+                ? Optional.empty()
+                : extents.belowHead(volume, block / blocksPerExtent).apply(bit);
     }
 
     /** Fills {@code into}, all zeroes so far, with the block's content; false if it is damaged. */
     private boolean readBase(VolumeState volume, long block, ByteBuf into) {
-        LayerId layer = locate(volume, block, 0);
-        if (layer == null) {
+        Optional<LayerId> found = locate(volume, block);
+        if (found.isEmpty()) {
             return true;
         }
+        LayerId layer = found.get();
         Pending own = pending.get(new BlockAddress(layer, block));
         if (own != null) {
             into.setBytes(0, own.data(), own.index(), Block.BYTES);

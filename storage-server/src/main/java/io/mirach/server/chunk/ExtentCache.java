@@ -10,8 +10,10 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.IntFunction;
 
 /**
  * The extent records that apply works on, as of the entry under way. A record of an extent that was
@@ -19,11 +21,15 @@ import java.util.TreeSet;
  * thread.
  */
 final class ExtentCache {
+    // Each takes 4 KiB with 4 MiB extents.
+    private static final int BELOW_KEPT = 256;
+
     private record ExtentKey(LayerId layer, long extent) {}
 
     private final ChunkStore store;
     private final int capacity;
     private final Map<ExtentKey, ExtentRecord> records = new LinkedHashMap<>(16, 0.75f, true);
+    private final Map<ExtentKey, BelowHead> below = new LinkedHashMap<>(16, 0.75f, true);
     private final Set<ExtentKey> changed = new LinkedHashSet<>();
 
     /**
@@ -47,7 +53,39 @@ final class ExtentCache {
         return record;
     }
 
+    /**
+     * For each block of an extent, the layer below the head whose value shows; empty for a hole.
+     * Good until one of these layers changes.
+     */
+    IntFunction<Optional<LayerId>> belowHead(VolumeState volume, long extent) {
+        if (volume.chain().size() <= 1) {
+            return bit -> Optional.empty();
+        }
+        int blocksPerExtent = volume.volume().blocksPerExtent();
+        ExtentKey key = new ExtentKey(volume.volume().head(), extent);
+        BelowHead known = below.get(key);
+        if (known == null || !known.isOf(volume.chain())) {
+            known =
+                    new BelowHead(
+                            volume.chain(),
+                            blocksPerExtent,
+                            layer -> get(layer, extent, blocksPerExtent));
+            below.put(key, known);
+            if (below.size() > BELOW_KEPT) {
+                below.remove(below.keySet().iterator().next());
+            }
+        }
+        return known::layerOf;
+    }
+
+    /** The record of any layer has changed. */
     void changed(LayerId layer, long extent) {
+        below.keySet().removeIf(key -> key.extent() == extent);
+        changedHead(layer, extent);
+    }
+
+    /** The same for a head, which lies below no other layer. */
+    void changedHead(LayerId layer, long extent) {
         changed.add(new ExtentKey(layer, extent));
     }
 
@@ -84,6 +122,7 @@ final class ExtentCache {
 
     /** The layer is being deleted, with the extent records that the store has of it. */
     void forget(LayerId layer) {
+        below.values().removeIf(known -> known.has(layer));
         records.keySet().removeIf(key -> key.layer().equals(layer));
         changed.removeIf(key -> key.layer().equals(layer));
     }
