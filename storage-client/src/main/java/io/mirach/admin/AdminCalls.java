@@ -22,9 +22,15 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.StringJoiner;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Makes {@link AdminCall}s, and fails as {@link AdminClient} says. Blocks; thread-safe. */
 final class AdminCalls {
+    private static final int PAGE_LIMIT = 1000;
+    private static final Pattern NEXT = Pattern.compile("<(/v1/[^>]*)>; rel=\"next\"");
+
     private final List<HttpEndpoint> endpoints;
     private final Duration readTimeout;
     private final Duration changeTimeout;
@@ -46,17 +52,71 @@ final class AdminCalls {
 
     /** Makes the call and reads its answer as one record. */
     <T> T one(AdminCall call, Class<T> type) {
-        return parse(call, type.getSimpleName(), Json.mapper().constructType(type));
+        return parse(call, call(call), type.getSimpleName(), Json.mapper().constructType(type));
     }
 
     /** Makes the call and reads its answer as an array of records. */
     <T> List<T> list(AdminCall call, Class<T> element) {
-        JavaType type = Json.mapper().getTypeFactory().constructCollectionType(List.class, element);
-        return parse(call, "array of " + element.getSimpleName(), type);
+        return list(call, call(call), element);
     }
 
-    private <T> T parse(AdminCall call, String expected, JavaType type) {
-        String body = call(call);
+    /** A list, page by page. Each page but the first is fetched when the stream comes to it. */
+    <T> Stream<List<T>> pages(String path, Class<T> element) {
+        return bodies(path, "").map(body -> list(AdminCall.get(path), body, element));
+    }
+
+    /**
+     * The same for pages that are records, from a cursor on. A cluster without pages answers with
+     * all.
+     */
+    <T> Stream<T> pages(String path, String after, Class<T> type) {
+        return bodies(path, after)
+                .map(
+                        body ->
+                                this.<T>parse(
+                                        AdminCall.get(path),
+                                        body,
+                                        type.getSimpleName(),
+                                        Json.mapper().constructType(type)));
+    }
+
+    <T> List<T> all(String path, Class<T> element) {
+        return pages(path, element).flatMap(List::stream).toList();
+    }
+
+    private Stream<String> bodies(String path, String after) {
+        return Stream.iterate(
+                        Optional.of(firstPage(path, after)),
+                        Optional::isPresent,
+                        page -> nextPage(page.get()))
+                .map(page -> page.get().body());
+    }
+
+    private HttpResponse<String> firstPage(String path, String after) {
+        try {
+            return answer(AdminCall.get(Routes.page(path, PAGE_LIMIT, after)));
+        } catch (MirachException e) {
+            if (e.code() != ErrorCode.UNSUPPORTED_VERSION) {
+                throw e;
+            }
+            return answer(AdminCall.get(path));
+        }
+    }
+
+    private Optional<HttpResponse<String>> nextPage(HttpResponse<String> page) {
+        return page.headers()
+                .firstValue("Link")
+                .map(NEXT::matcher)
+                .filter(Matcher::find)
+                .map(link -> answer(AdminCall.get(link.group(1))));
+    }
+
+    private <T> List<T> list(AdminCall call, String body, Class<T> element) {
+        JavaType type = Json.mapper().getTypeFactory().constructCollectionType(List.class, element);
+        return parse(call, body, "array of " + element.getSimpleName(), type);
+    }
+
+    private <T> T parse(AdminCall call, String body, String expected, JavaType type) {
         try {
             T value = Json.mapper().readValue(body, type);
             if (value != null) {
@@ -82,13 +142,17 @@ final class AdminCalls {
 
     /** Makes the call; returns the body of the answer if it is a success. */
     String call(AdminCall call) {
+        return answer(call).body();
+    }
+
+    private HttpResponse<String> answer(AdminCall call) {
         StringJoiner tried = new StringJoiner("; ");
         Optional<MirachException> refusal = Optional.empty();
         for (HttpEndpoint endpoint : endpoints) {
             try {
                 HttpResponse<String> response = send(endpoint, call);
                 if (response.statusCode() / 100 == 2) {
-                    return response.body();
+                    return response;
                 }
                 MirachException e = failure(endpoint, response);
                 // The node answered: another one is asked only if that one may know better.

@@ -6,8 +6,10 @@ import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Speaks the admin API. Blocks the caller; thread-safe. Any node answers, so the endpoints are
@@ -69,7 +71,21 @@ public final class AdminClient {
 
     /** What takes the space. */
     public SpaceView space() {
-        return calls.one(AdminCall.get(Routes.SPACE), SpaceView.class);
+        return calls.pages(Routes.SPACE, "", SpaceView.class)
+                .reduce(SpaceView::followedBy)
+                .orElseThrow();
+    }
+
+    /** The same with the volumes of one name, and perhaps others. */
+    public SpaceView space(String volume) {
+        Iterator<SpaceView> pages =
+                calls.pages(Routes.SPACE, volume + ":0", SpaceView.class).iterator();
+        SpaceView found = pages.next();
+        while (found.volumes().stream().allMatch(each -> each.name().equals(volume))
+                && pages.hasNext()) {
+            found = found.followedBy(pages.next());
+        }
+        return found;
     }
 
     public DfView df() {
@@ -142,7 +158,12 @@ public final class AdminClient {
     }
 
     public List<VolumeView> volumes() {
-        return calls.list(AdminCall.get(Routes.VOLUMES), VolumeView.class);
+        return calls.all(Routes.VOLUMES, VolumeView.class);
+    }
+
+    /** The same page by page; each is fetched when the stream comes to it. */
+    public Stream<List<VolumeView>> volumePages() {
+        return calls.pages(Routes.VOLUMES, VolumeView.class);
     }
 
     public VolumeView volume(String name) {
@@ -210,7 +231,7 @@ public final class AdminClient {
     }
 
     public List<TrashedView> trash() {
-        return calls.list(AdminCall.get(Routes.TRASH), TrashedView.class);
+        return calls.all(Routes.TRASH, TrashedView.class);
     }
 
     public VolumeView restoreVolume(String name, RestoreRequest request) {
@@ -234,12 +255,17 @@ public final class AdminClient {
 
     /** Of all volumes. */
     public List<SnapshotView> snapshots() {
-        return calls.list(AdminCall.get(Routes.SNAPSHOTS), SnapshotView.class);
+        return calls.all(Routes.SNAPSHOTS, SnapshotView.class);
     }
 
     public List<SnapshotView> snapshots(String volume) {
         return calls.list(
                 AdminCall.get(Routes.path(Routes.VOLUME_SNAPSHOTS, volume)), SnapshotView.class);
+    }
+
+    /** Of all volumes, as {@link #volumePages}. */
+    public Stream<List<SnapshotView>> snapshotPages() {
+        return calls.pages(Routes.SNAPSHOTS, SnapshotView.class);
     }
 
     public SnapshotView snapshot(SnapshotName name) {

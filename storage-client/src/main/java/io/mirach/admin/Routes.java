@@ -165,6 +165,20 @@ public final class Routes {
                         .orElse("");
     }
 
+    /**
+     * A page of a list.
+     *
+     * @param after empty for the first
+     */
+    public static String page(String list, int limit, String after) {
+        return list
+                + "?limit="
+                + limit
+                + (after.isEmpty()
+                        ? ""
+                        : "&after=" + URLEncoder.encode(after, StandardCharsets.UTF_8));
+    }
+
     /** {@link #PG_VERIFY} of one placement group. */
     public static String verify(int pg) {
         return PG_VERIFY.replace("{id}", Integer.toString(pg));

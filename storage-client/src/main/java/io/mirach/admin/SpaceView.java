@@ -2,6 +2,7 @@ package io.mirach.admin;
 
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 
 /**
  * Where the space has gone: every stored block counts once, for those who read it. Before
@@ -67,5 +68,14 @@ public record SpaceView(boolean complete, List<OfVolume> volumes, long removingB
     public SpaceView {
         volumes = List.copyOf(volumes);
         Objects.requireNonNull(disks, "disks");
+    }
+
+    /** With the volumes of the next page. */
+    SpaceView followedBy(SpaceView next) {
+        return new SpaceView(
+                complete && next.complete,
+                Stream.concat(volumes.stream(), next.volumes.stream()).toList(),
+                next.removingBytes,
+                next.disks);
     }
 }

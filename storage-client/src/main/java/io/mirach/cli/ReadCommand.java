@@ -86,9 +86,13 @@ public abstract class ReadCommand<T> implements Callable<Integer> {
             watch(client, interval, out);
             return ExitCode.OK.number();
         }
+        return once(client, out).number();
+    }
+
+    ExitCode once(AdminClient client, PrintWriter out) throws InterruptedException {
         T answer = fetch(client);
         show(answer, out);
-        return exitCode(answer).number();
+        return exitCode(answer);
     }
 
     /** Ends by Ctrl-C, when the thread is interrupted, or when nobody reads it any more. */
@@ -113,7 +117,7 @@ public abstract class ReadCommand<T> implements Callable<Integer> {
         }
     }
 
-    private void show(T answer, PrintWriter out) {
+    final void show(T answer, PrintWriter out) {
         switch (output) {
             case TABLE -> print(answer, out);
             case JSON -> out.println(json(answer));
@@ -122,7 +126,7 @@ public abstract class ReadCommand<T> implements Callable<Integer> {
         out.flush();
     }
 
-    private static String json(Object answer) {
+    static String json(Object answer) {
         try {
             return Json.mapper().writerWithDefaultPrettyPrinter().writeValueAsString(answer);
         } catch (JsonProcessingException e) {
@@ -130,7 +134,7 @@ public abstract class ReadCommand<T> implements Callable<Integer> {
         }
     }
 
-    private static String yaml(Object answer) {
+    static String yaml(Object answer) {
         YAMLMapper yaml =
                 YAMLMapper.builder()
                         .disable(YAMLGenerator.Feature.WRITE_DOC_START_MARKER)

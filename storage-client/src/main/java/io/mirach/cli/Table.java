@@ -2,10 +2,16 @@ package io.mirach.cli;
 
 import java.io.PrintWriter;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 /** Columns that line up. Numbers are set to the right. Confined to one thread. */
 public final class Table {
+    /** The columns of a table that was printed. */
+    record Layout(List<String> header, List<Integer> widths) {
+        static final Layout NONE = new Layout(List.of(), List.of());
+    }
+
     private final List<String> header;
     private final List<Boolean> rightAligned;
     private final List<List<String>> rows = new ArrayList<>();
@@ -45,17 +51,28 @@ public final class Table {
      * @param indent written before each line
      */
     public void print(PrintWriter out, String indent) {
+        printBelow(Layout.NONE, out, indent);
+    }
+
+    /**
+     * Goes on with a table. Columns only grow, and the header comes again only if they are others.
+     */
+    Layout printBelow(Layout above, PrintWriter out, String indent) {
+        boolean goesOn = above.header().equals(header);
         int[] widths = new int[header.size()];
         for (int column = 0; column < widths.length; column++) {
-            widths[column] = header.get(column).length();
+            widths[column] = goesOn ? above.widths().get(column) : header.get(column).length();
             for (List<String> row : rows) {
                 widths[column] = Math.max(widths[column], row.get(column).length());
             }
         }
-        printLine(out, indent, header, widths);
+        if (!goesOn) {
+            printLine(out, indent, header, widths);
+        }
         for (List<String> row : rows) {
             printLine(out, indent, row, widths);
         }
+        return new Layout(header, Arrays.stream(widths).boxed().toList());
     }
 
     private void printLine(PrintWriter out, String indent, List<String> cells, int[] widths) {

@@ -13,7 +13,9 @@ import java.net.URI;
 import java.net.URL;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 
 /**
@@ -65,9 +67,14 @@ final class ClusterBootstrap {
 
     private static List<String> nativeAddresses(String endpoint, JsonNode cluster) {
         List<String> addresses = new ArrayList<>();
+        Set<JsonNode> members = new HashSet<>();
+        cluster.path("metaNodes").forEach(members::add);
         for (JsonNode node : cluster.path("nodes")) {
             if (node.path("nativeAddress").isTextual()) {
-                addresses.add(node.path("nativeAddress").textValue());
+                // First those that have the whole map.
+                addresses.add(
+                        members.contains(node.path("name")) ? 0 : addresses.size(),
+                        node.path("nativeAddress").textValue());
             }
         }
         if (addresses.isEmpty()) {

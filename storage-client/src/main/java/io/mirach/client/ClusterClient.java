@@ -21,7 +21,7 @@ import io.mirach.protocol.cluster.AttachReply;
 import io.mirach.protocol.cluster.AttachRequest;
 import io.mirach.protocol.cluster.DetachRequest;
 import io.mirach.protocol.cluster.EndedExport;
-import io.mirach.protocol.cluster.GetMap;
+import io.mirach.protocol.cluster.MapScope;
 import io.mirach.protocol.cluster.RegisterGateway;
 import io.mirach.protocol.cluster.RenewAttachments;
 import io.mirach.protocol.cluster.Renewal;
@@ -30,6 +30,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.EventLoop;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -56,6 +57,8 @@ final class ClusterClient implements MirachClient {
     private final ByteBufAllocator allocator = ByteBufAllocator.DEFAULT;
     private final Set<AttachmentLife> attached = ConcurrentHashMap.newKeySet();
     private final Set<SnapshotLife> snapshots = ConcurrentHashMap.newKeySet();
+    // By volume, how many are open or being opened.
+    private final Map<VolumeId, Integer> openSnapshots = new ConcurrentHashMap<>();
     private final AtomicLong abandonedBytes = new AtomicLong();
     private final AttachmentRenewals renewals;
     private volatile boolean closed;
@@ -64,7 +67,10 @@ final class ClusterClient implements MirachClient {
         this.config = config;
         this.loops = loops;
         this.ownsLoops = ownsLoops;
-        this.map = new MapFollower(config.endpoints());
+        this.map =
+                new MapFollower(
+                        config.endpoints(),
+                        () -> MapScope.ofGateway(config.gateway(), openSnapshots.keySet()));
         this.connections =
                 new NodeConnections(loops, config.transport(), config.gateway(), map::clusterId);
         this.timer = loops.next();
@@ -99,14 +105,16 @@ final class ClusterClient implements MirachClient {
     }
 
     @Override
-    public CompletableFuture<ClusterImage> newestImage() {
+    public CompletableFuture<ClusterImage> newestImage(MapScope also) {
         // As patient as an attachment, which begins with this.
-        return meta(
-                        Opcode.GET_MAP,
-                        GetMap.newest(map.image().version()),
-                        config.attachTimeout(),
-                        NEWEST_MAP_TIMEOUT)
-                .thenCompose(map::adopt);
+        return map.newest(
+                also,
+                request ->
+                        meta(
+                                Opcode.GET_MAP,
+                                request.toLeader(),
+                                config.attachTimeout(),
+                                NEWEST_MAP_TIMEOUT));
     }
 
     @Override
@@ -121,7 +129,7 @@ final class ClusterClient implements MirachClient {
 
     @Override
     public CompletableFuture<AttachedVolume> attach(VolumeId volume, Attachment.Mode mode) {
-        return newestImage()
+        return newestImage(MapScope.ofIds(Set.of(volume)))
                 .thenApply(image -> existing(image, volume).name())
                 .thenCompose(name -> attachNamed(name, AttachOptions.of(mode)))
                 .thenCompose(attached -> orAgain(attached, volume, mode));
@@ -179,7 +187,14 @@ final class ClusterClient implements MirachClient {
     private CompletableFuture<AttachedSession> begin(AttachReply granted) {
         Attachment attachment = granted.attachment();
         map.refresh();
-        return map.await(image -> image.version() >= granted.mapVersion())
+        // Changes of other volumes bring no news here, so the version alone might be long in
+        // coming.
+        return map.await(
+                        image ->
+                                image.version() >= granted.mapVersion()
+                                        || image.accessTo(attachment.volume())
+                                                .attachments()
+                                                .contains(attachment))
                 .orTimeout(config.attachTimeout().toMillis(), TimeUnit.MILLISECONDS)
                 .thenApply(image -> open(attachment, image));
     }
@@ -198,7 +213,7 @@ final class ClusterClient implements MirachClient {
         Volume volume = image.volumes().get(attachment.volume());
         if (volume == null) {
             throw new MirachException(
-                    ErrorCode.NO_SUCH_VOLUME, "the volume was deleted while it was attached");
+                    ErrorCode.FENCED, "the attachment ended before it could be used");
         }
         AttachmentLife life = new AttachmentLife(attachment, volume, image.version());
         attached.add(life);
@@ -226,17 +241,37 @@ final class ClusterClient implements MirachClient {
     @Override
     public CompletableFuture<OpenSnapshot> openSnapshot(SnapshotName name) {
         // By the newest map: under the same name there may have been another one.
-        return newestImage().thenApply(image -> open(image, name));
+        return newestImage(MapScope.ofName(name.volume()))
+                .thenCompose(
+                        image ->
+                                follow(
+                                        image.volumeNamed(name.volume())
+                                                .orElseThrow(
+                                                        () ->
+                                                                new MirachException(
+                                                                        ErrorCode.NO_SUCH_VOLUME,
+                                                                        "there is no volume '"
+                                                                                + name.volume()
+                                                                                + "'"))
+                                                .id(),
+                                        name));
     }
 
-    private OpenSnapshot open(ClusterImage image, SnapshotName name) {
-        Volume volume =
-                image.volumeNamed(name.volume())
-                        .orElseThrow(
-                                () ->
-                                        new MirachException(
-                                                ErrorCode.NO_SUCH_VOLUME,
-                                                "there is no volume '" + name.volume() + "'"));
+    /** Opens a snapshot, and has the map follow its volume until it is closed. */
+    private CompletableFuture<OpenSnapshot> follow(VolumeId id, SnapshotName name) {
+        openSnapshots.merge(id, 1, Integer::sum);
+        CompletableFuture<OpenSnapshot> opened =
+                newestImage(MapScope.TOPOLOGY)
+                        .thenApply(image -> open(image, existing(image, id), name));
+        opened.thenCompose(OpenSnapshot::closed)
+                .whenComplete(
+                        (over, failure) ->
+                                openSnapshots.computeIfPresent(
+                                        id, (same, count) -> count > 1 ? count - 1 : null));
+        return opened;
+    }
+
+    private OpenSnapshot open(ClusterImage image, Volume volume, SnapshotName name) {
         Snapshot snapshot =
                 volume.snapshotNamed(name.name())
                         .orElseThrow(

@@ -2,15 +2,17 @@ package io.mirach.client;
 
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.StorageNode;
+import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.cluster.GetMap;
-import io.mirach.protocol.cluster.MapUpdate;
+import io.mirach.protocol.cluster.MapScope;
 import io.netty.buffer.ByteBuf;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -19,15 +21,19 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the newest cluster map by long polls, at one node after another: a node that died, or lags,
- * is not followed for long. Listeners are called on its one thread, so that neither large maps nor
- * slow listeners hold up an event loop. {@link #image}, {@link #refresh}, {@link #onImage}, {@link
- * #await} and {@link #adopt} may be used by any thread; all else is confined to the map thread.
+ * Follows the topology, and the volumes that a client uses, by long polls at one member of the meta
+ * group after another: a node that died, or lags, is not followed for long. Listeners are called on
+ * its one thread, so that neither large maps nor slow listeners hold up an event loop. {@link
+ * #image}, {@link #refresh}, {@link #onImage}, {@link #await} and {@link #newest} may be used by
+ * any thread; all else is confined to the map thread.
  */
 final class MapFollower implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MapFollower.class);
@@ -35,10 +41,14 @@ final class MapFollower implements AutoCloseable {
     private static final long MIN_PAUSE_MS = 20;
     private static final long MAX_PAUSE_MS = 1000;
     private static final long NOTHING_KNOWN = 0;
+    private static final int FEWEST_MEMBERS = 3;
 
     private record Waiter(Predicate<ClusterImage> holds, CompletableFuture<ClusterImage> future) {}
 
     private final List<String> endpoints;
+    private final Supplier<MapScope> wanted;
+    // So that clients begin at different members.
+    private final int spread;
     private final ScheduledThreadPoolExecutor thread;
     private final List<Consumer<ClusterImage>> listeners = new CopyOnWriteArrayList<>();
     private final CompletableFuture<ClusterImage> first = new CompletableFuture<>();
@@ -47,17 +57,25 @@ final class MapFollower implements AutoCloseable {
     private final AtomicBoolean refreshing = new AtomicBoolean();
     private volatile Optional<UUID> clusterId = Optional.empty();
     // Empty until the first has come.
-    private volatile Optional<ClusterImage> image = Optional.empty();
+    private volatile Optional<MapPoll.Known> known = Optional.empty();
 
     private List<String> addresses = List.of();
-    private MapPoll nodes;
+    private NodeConnections connections;
+    // Counts the polls that were begun or put off: only the last one leads to another.
+    private long polls;
     private long startDeadlineNanos;
     private int turn;
     private int failuresInARow;
     private int earlyAnswersInARow;
     private long pollStartedNanos;
 
-    MapFollower(List<String> endpoints) {
+    /**
+     * @param wanted a gateway and ids; asked before each request. For more ids, call {@link
+     *     #newest}.
+     */
+    MapFollower(List<String> endpoints, Supplier<MapScope> wanted) {
+        this.wanted = wanted;
+        this.spread = wanted.get().gateway().hashCode() & 0xffff;
         this.endpoints = endpoints;
         this.thread =
                 new ScheduledThreadPoolExecutor(
@@ -78,15 +96,18 @@ final class MapFollower implements AutoCloseable {
 
     /** The newest map. Not before {@link #start} has completed. */
     ClusterImage image() {
-        return image.orElseThrow(
-                () -> new MirachException(ErrorCode.NOT_READY, "no cluster map has arrived yet"));
+        return known.orElseThrow(
+                        () ->
+                                new MirachException(
+                                        ErrorCode.NOT_READY, "no cluster map has arrived yet"))
+                .image();
     }
 
     /** Completes with the first map, or fails with the last reason after the timeout. */
-    CompletableFuture<ClusterImage> start(NodeConnections connections, Duration timeout) {
+    CompletableFuture<ClusterImage> start(NodeConnections nodes, Duration timeout) {
         execute(
                 () -> {
-                    nodes = new MapPoll(connections, thread);
+                    connections = nodes;
                     startDeadlineNanos = System.nanoTime() + timeout.toNanos();
                     poll();
                 });
@@ -104,7 +125,7 @@ final class MapFollower implements AutoCloseable {
         // In the map thread's order: the current map first, then each newer one, none twice.
         execute(
                 () -> {
-                    image.ifPresent(current -> tell(listener, current));
+                    known.ifPresent(current -> tell(listener, current.image()));
                     listeners.add(listener);
                 });
         return () -> {
@@ -120,7 +141,7 @@ final class MapFollower implements AutoCloseable {
         execute(
                 () -> {
                     waiters.removeIf(each -> each.future().isDone());
-                    image.ifPresent(current -> serve(waiter, current));
+                    known.ifPresent(current -> serve(waiter, current.image()));
                 });
         if (thread.isShutdown()) {
             failWaiters();
@@ -129,19 +150,40 @@ final class MapFollower implements AutoCloseable {
     }
 
     /**
-     * Takes what a node answered to {@link GetMap}; completes once the map is as new as that. Takes
-     * ownership of {@code reply}.
+     * Completes with the meta leader's map, once the map here is as new.
+     *
+     * @param also volumes that the result has beside those that are followed
      */
-    CompletableFuture<ClusterImage> adopt(ByteBuf reply) {
-        return nodes.decode(reply)
-                .thenApplyAsync(
-                        update -> {
-                            take(update);
-                            return update.version();
-                        },
-                        thread)
-                // A delta from a version that is no longer ours is not taken; the poll brings it.
-                .thenCompose(version -> await(current -> current.version() >= version));
+    CompletableFuture<ClusterImage> newest(
+            MapScope also, Function<GetMap, CompletableFuture<ByteBuf>> leader) {
+        // As a waiter, it fails if this is closed first.
+        CompletableFuture<ClusterImage> result = await(never -> false);
+        execute(() -> askLeader(also, new MapPoll(leader, thread), result));
+        return result;
+    }
+
+    private void askLeader(MapScope also, MapPoll leader, CompletableFuture<ClusterImage> result) {
+        leader.part(known, wanted.get().and(also), Duration.ZERO)
+                .whenComplete(
+                        (answer, failure) ->
+                                execute(
+                                        () -> {
+                                            if (failure != null) {
+                                                result.completeExceptionally(
+                                                        FutureFailure.cause(failure));
+                                            } else if (answer.isEmpty()) {
+                                                // A follower can apply an entry before its leader
+                                                // does.
+                                                thread.schedule(
+                                                        () -> askLeader(also, leader, result),
+                                                        MIN_PAUSE_MS,
+                                                        TimeUnit.MILLISECONDS);
+                                            } else if (take(answer.get())) {
+                                                result.complete(answer.get().image());
+                                            } else {
+                                                askLeader(also, leader, result);
+                                            }
+                                        }));
     }
 
     @Override
@@ -164,9 +206,17 @@ final class MapFollower implements AutoCloseable {
         }
     }
 
-    private void schedule(Runnable task, long delayMs) {
+    private void pollIn(long delayMs) {
+        long poll = ++polls;
         try {
-            thread.schedule(task, delayMs, TimeUnit.MILLISECONDS);
+            thread.schedule(
+                    () -> {
+                        if (poll == polls) {
+                            poll();
+                        }
+                    },
+                    delayMs,
+                    TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
             LOG.debug("map follower is closed");
         }
@@ -178,25 +228,45 @@ final class MapFollower implements AutoCloseable {
         if (addresses.isEmpty() && !bootstrap()) {
             return;
         }
-        Duration wait = image.isPresent() ? POLL : Duration.ZERO;
+        long poll = ++polls;
+        long before = known.map(current -> current.image().version()).orElse(NOTHING_KNOWN);
         pollStartedNanos = System.nanoTime();
-        nodes.ask(addresses.get(turn % addresses.size()), image, wait)
-                .whenComplete((reply, failure) -> execute(() -> polled(reply, failure)));
+        ask(POLL)
+                .whenComplete(
+                        (reply, failure) ->
+                                execute(
+                                        () -> {
+                                            if (failure == null) {
+                                                reply.ifPresent(this::take);
+                                            }
+                                            if (poll == polls) {
+                                                if (failure == null) {
+                                                    polled(
+                                                            reply.filter(
+                                                                            news ->
+                                                                                    news.image()
+                                                                                                    .version()
+                                                                                            > before)
+                                                                    .isPresent());
+                                                } else {
+                                                    failed(failure);
+                                                }
+                                            }
+                                        }));
     }
 
-    private void polled(MapUpdate update, Throwable failure) {
-        if (failure != null) {
-            failed(failure);
-            return;
-        }
-        long before = image.map(ClusterImage::version).orElse(NOTHING_KNOWN);
-        take(update);
-        if (image.isEmpty()) {
+    private CompletableFuture<Optional<MapPoll.Known>> ask(Duration wait) {
+        return MapPoll.at(addresses.get(Math.floorMod(turn, addresses.size())), connections, thread)
+                .part(known, wanted.get(), wait);
+    }
+
+    private void polled(boolean newer) {
+        if (known.isEmpty()) {
             failed(new MirachException(ErrorCode.NOT_READY, "the node has no cluster map yet"));
             return;
         }
         failuresInARow = 0;
-        if (image().version() > before || nodes.isAskingForAll()) {
+        if (newer) {
             earlyAnswersInARow = 0;
             poll();
             return;
@@ -206,7 +276,7 @@ final class MapFollower implements AutoCloseable {
         boolean waited = System.nanoTime() - pollStartedNanos >= POLL.toNanos() / 2;
         earlyAnswersInARow = waited ? 0 : earlyAnswersInARow + 1;
         // One that answers at once in place of waiting must not make this spin.
-        schedule(this::poll, waited ? 0 : pauseMs(earlyAnswersInARow));
+        pollIn(waited ? 0 : pauseMs(earlyAnswersInARow));
     }
 
     private static long pauseMs(int timesInARow) {
@@ -231,7 +301,7 @@ final class MapFollower implements AutoCloseable {
         int rounds = failuresInARow / addresses.size();
         // Addresses may have changed while nobody could tell.
         addresses = List.of();
-        schedule(this::poll, pauseMs(rounds));
+        pollIn(pauseMs(rounds));
     }
 
     /** False if it has to be tried again later, or is pointless. */
@@ -245,30 +315,57 @@ final class MapFollower implements AutoCloseable {
             }
             clusterId = Optional.of(found.clusterId());
             addresses = found.nativeAddresses();
+            turn = spread % Math.min(FEWEST_MEMBERS, addresses.size());
             return true;
         } catch (MirachException e) {
-            if (image.isPresent()) {
+            if (known.isPresent()) {
                 // The nodes last known remain the best guess.
-                addresses = addressesOf(image.get());
+                addresses = image().metaAddresses();
                 return true;
             }
             boolean pointless = e.code() == ErrorCode.NOT_INITIALISED;
             if (pointless || System.nanoTime() - startDeadlineNanos >= 0) {
                 first.completeExceptionally(e);
             } else {
-                schedule(this::poll, MAX_PAUSE_MS / 4);
+                pollIn(MAX_PAUSE_MS / 4);
             }
             return false;
         }
     }
 
-    private void take(MapUpdate update) {
-        nodes.next(image, update).ifPresent(this::adopt);
+    /** Returns whether the map has all that the answer has and is wanted, and is no older. */
+    private boolean take(MapPoll.Known answer) {
+        MapScope now = wanted.get();
+        Set<VolumeId> offered = common(answer.scope().ids(), now.ids());
+        Set<VolumeId> followed =
+                common(known.map(current -> current.scope().ids()).orElse(Set.of()), now.ids());
+        if (known.isPresent() && answer.image().version() < image().version()) {
+            return followed.containsAll(offered);
+        }
+        // Else a volume would seem deleted.
+        if (!offered.containsAll(followed)) {
+            return false;
+        }
+        MapScope scope = MapScope.ofGateway(now.gateway().orElseThrow(), offered);
+        adopt(new MapPoll.Known(scope.cut(answer.image()), scope));
+        if (!followed.containsAll(offered)) {
+            // The poll that waits would not tell of the new ones.
+            pollIn(0);
+        }
+        return true;
     }
 
-    private void adopt(ClusterImage newer) {
-        image = Optional.of(newer);
-        List<String> now = addressesOf(newer);
+    private static Set<VolumeId> common(Set<VolumeId> some, Set<VolumeId> others) {
+        return some.stream().filter(others::contains).collect(Collectors.toSet());
+    }
+
+    private void adopt(MapPoll.Known next) {
+        if (known.equals(Optional.of(next))) {
+            return;
+        }
+        known = Optional.of(next);
+        ClusterImage newer = next.image();
+        List<String> now = newer.metaAddresses();
         if (!now.isEmpty()) {
             addresses = now;
         }
@@ -293,26 +390,22 @@ final class MapFollower implements AutoCloseable {
     }
 
     private void askOnce() {
-        if (addresses.isEmpty() || image.isEmpty()) {
+        if (addresses.isEmpty() || known.isEmpty()) {
             refreshing.set(false);
             return;
         }
         // Not the node that the long poll waits at: that one has told all it knows.
         turn++;
-        nodes.ask(addresses.get(turn % addresses.size()), image, Duration.ZERO)
+        ask(Duration.ZERO)
                 .whenComplete(
                         (update, failure) ->
                                 execute(
                                         () -> {
                                             refreshing.set(false);
                                             if (failure == null) {
-                                                take(update);
+                                                update.ifPresent(this::take);
                                             }
                                         }));
-    }
-
-    private static List<String> addressesOf(ClusterImage image) {
-        return image.nodes().values().stream().map(StorageNode::nativeAddress).sorted().toList();
     }
 
     private static String rootMessage(Throwable failure) {

@@ -2,9 +2,12 @@ package io.mirach.client;
 
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.VolumeId;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.GetMap;
+import io.mirach.protocol.cluster.MapPart;
+import io.mirach.protocol.cluster.MapScope;
 import io.mirach.protocol.cluster.MapUpdate;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -12,76 +15,145 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 
 /**
- * Asks nodes for what has changed since the cluster map that is known, and makes the next map of
- * it. Confined to the map thread.
+ * Brings a cluster map up to date by asking one node, in as many requests as that takes. Answers
+ * apply to the map that was asked with, so several polls may be under way at once. Thread-safe;
+ * never blocks.
  */
 public final class MapPoll {
     private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(5);
     private static final long NOTHING_KNOWN = 0;
 
-    private final NodeConnections connections;
-    private final Executor mapThread;
-    private boolean deltasFit = true;
+    /** The topology and exactly the volumes that a scope chooses. */
+    public record Known(ClusterImage image, MapScope scope) {}
 
-    public MapPoll(NodeConnections connections, Executor mapThread) {
-        this.connections = connections;
+    private final Function<GetMap, CompletableFuture<ByteBuf>> node;
+    private final Executor mapThread;
+
+    /**
+     * @param node sends a request; this owns the reply
+     * @param mapThread reads the answers: a large one takes long
+     */
+    public MapPoll(Function<GetMap, CompletableFuture<ByteBuf>> node, Executor mapThread) {
+        this.node = node;
         this.mapThread = mapThread;
     }
 
-    /**
-     * Asks a node.
-     *
-     * @param wait how long the node may wait for something newer
-     * @return completes on the map thread, or with a failure on any
-     */
-    public CompletableFuture<MapUpdate> ask(
-            String address, Optional<ClusterImage> known, Duration wait) {
-        long version = deltasFit ? known.map(ClusterImage::version).orElse(NOTHING_KNOWN) : 0;
-        ByteBuf body =
-                JsonBody.encode(
-                        GetMap.poll(version, (int) wait.toMillis()), ByteBufAllocator.DEFAULT);
-        return connections
-                .request(address, Opcode.GET_MAP, body, wait.plus(ANSWER_TIMEOUT))
-                .thenCompose(this::decode);
+    public static MapPoll at(String address, NodeConnections connections, Executor mapThread) {
+        return new MapPoll(
+                request ->
+                        connections.request(
+                                address,
+                                Opcode.GET_MAP,
+                                JsonBody.encode(request, ByteBufAllocator.DEFAULT),
+                                ANSWER_TIMEOUT.plusMillis(request.waitMs())),
+                mapThread);
     }
 
-    /** Reads an answer on the map thread: a large one takes long. Takes ownership of it. */
-    CompletableFuture<MapUpdate> decode(ByteBuf reply) {
-        // A copy needs no release if the map thread has ended meanwhile.
-        byte[] bytes;
+    /**
+     * Completes with the whole map as the node has it; with the known one if it has nothing newer.
+     *
+     * @param wait how long the node may wait for news
+     */
+    public CompletableFuture<ClusterImage> whole(ClusterImage known, Duration wait) {
+        return ask(GetMap.poll(known.version(), (int) wait.toMillis()))
+                .thenApply(update -> update.image().orElseGet(() -> applyDelta(known, update)));
+    }
+
+    /**
+     * Completes with a part of the map; empty if the node is behind what is known.
+     *
+     * @param wait how long the node may wait for news in the scope
+     */
+    public CompletableFuture<Optional<Known>> part(
+            Optional<Known> known, MapScope wanted, Duration wait) {
+        return part(known, Optional.empty(), wanted, wait);
+    }
+
+    private CompletableFuture<Optional<Known>> part(
+            Optional<Known> known, Optional<VolumeId> knownBelow, MapScope wanted, Duration wait) {
+        Optional<ClusterImage> image = known.map(Known::image);
+        long version = image.map(ClusterImage::version).orElse(NOTHING_KNOWN);
+        Optional<MapScope> otherScope =
+                known.map(Known::scope).filter(scope -> !scope.equals(wanted));
+        boolean complete = known.isPresent() && otherScope.isEmpty() && knownBelow.isEmpty();
+        return ask(new GetMap(
+                        version,
+                        complete ? (int) wait.toMillis() : 0,
+                        false,
+                        Optional.of(wanted),
+                        otherScope,
+                        knownBelow))
+                .thenCompose(
+                        update -> {
+                            if (update.version() < version || update.version() == NOTHING_KNOWN) {
+                                return CompletableFuture.completedFuture(Optional.empty());
+                            }
+                            if (update.part().isEmpty()) {
+                                return ofWholeMap(image.filter(any -> complete), update, wanted);
+                            }
+                            MapPart part = update.part().get();
+                            Optional<Known> reached =
+                                    Optional.of(
+                                            new Known(
+                                                    part.applyTo(image, update.version()), wanted));
+                            return part.next().isEmpty()
+                                    ? CompletableFuture.completedFuture(reached)
+                                    : part(reached, part.next(), wanted, Duration.ZERO);
+                        });
+    }
+
+    /**
+     * Older releases ignore scopes. Their deltas lack a volume that comes into the scope unchanged:
+     * that takes the whole map.
+     */
+    private CompletableFuture<Optional<Known>> ofWholeMap(
+            Optional<ClusterImage> known, MapUpdate update, MapScope wanted) {
+        Optional<ClusterImage> reached =
+                update.image()
+                        .or(
+                                () ->
+                                        known.map(image -> applyDelta(image, update))
+                                                .filter(image -> hasAll(image, wanted)));
+        CompletableFuture<Optional<ClusterImage>> enough =
+                reached.isPresent()
+                        ? CompletableFuture.completedFuture(reached)
+                        : ask(GetMap.poll(NOTHING_KNOWN, 0)).thenApply(MapUpdate::image);
+        return enough.thenApply(found -> found.map(image -> new Known(wanted.cut(image), wanted)));
+    }
+
+    private static boolean hasAll(ClusterImage image, MapScope wanted) {
+        return wanted.name().isEmpty()
+                && wanted.after().isEmpty()
+                && image.volumes()
+                        .keySet()
+                        .containsAll(
+                                wanted.gateway().map(image.access()::volumesOf).orElse(Set.of()));
+    }
+
+    private static ClusterImage applyDelta(ClusterImage known, MapUpdate update) {
+        return update.delta().map(delta -> delta.applyTo(known)).orElse(known);
+    }
+
+    private CompletableFuture<MapUpdate> ask(GetMap request) {
+        return node.apply(request)
+                .thenApply(MapPoll::copy)
+                .thenApplyAsync(
+                        bytes -> JsonBody.decode(Unpooled.wrappedBuffer(bytes), MapUpdate.class),
+                        mapThread);
+    }
+
+    /** A copy needs no release if the map thread has ended meanwhile. */
+    private static byte[] copy(ByteBuf reply) {
         try {
-            bytes = ByteBufUtil.getBytes(reply);
+            return ByteBufUtil.getBytes(reply);
         } finally {
             reply.release();
         }
-        return CompletableFuture.supplyAsync(
-                () -> JsonBody.decode(Unpooled.wrappedBuffer(bytes), MapUpdate.class), mapThread);
-    }
-
-    /** The map that an update leads to; empty if it is not newer than the known one. */
-    public Optional<ClusterImage> next(Optional<ClusterImage> known, MapUpdate update) {
-        long version = known.map(ClusterImage::version).orElse(NOTHING_KNOWN);
-        if (update.image().isPresent()) {
-            deltasFit = true;
-            return update.image().filter(whole -> whole.version() > version);
-        }
-        if (update.delta().isEmpty() || update.delta().get().toVersion() <= version) {
-            return Optional.empty();
-        }
-        // One that starts elsewhere: two requests were under way at once, and the other was
-        // quicker.
-        deltasFit = known.isPresent() && update.delta().get().fromVersion() == version;
-        return deltasFit
-                ? Optional.of(update.delta().get().applyTo(known.get()))
-                : Optional.empty();
-    }
-
-    /** Whether the last update did not fit, so that the next request asks for the whole map. */
-    public boolean isAskingForAll() {
-        return !deltasFit;
     }
 }

@@ -7,6 +7,7 @@ import io.mirach.model.Gateway;
 import io.mirach.model.SnapshotName;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.cluster.EndedExport;
+import io.mirach.protocol.cluster.MapScope;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -17,16 +18,21 @@ import java.util.function.Consumer;
  * never blocks.
  */
 public interface MirachClient extends AutoCloseable {
-    /** The newest cluster map known here. */
+    /**
+     * The newest cluster map known here: its topology, the volumes that this gateway uses, and
+     * those with open snapshots.
+     */
     ClusterImage image();
 
     /**
      * The cluster map as the meta leader has it: with everything that was acknowledged to anyone
-     * before the call, so that a name that is missing there does not exist. {@link #image} is as
-     * new afterwards. Fails with a {@link io.mirach.protocol.MirachException} if no meta leader
-     * answers in time.
+     * before the call, so that a volume that was asked for and is missing does not exist. {@link
+     * #image} is as new afterwards. Fails with a {@link io.mirach.protocol.MirachException} if no
+     * meta leader answers in time.
+     *
+     * @param also volumes that the result has beside those of {@link #image}
      */
-    CompletableFuture<ClusterImage> newestImage();
+    CompletableFuture<ClusterImage> newestImage(MapScope also);
 
     /**
      * Calls {@code listener} with the current map and with each newer one, on one thread; close to

@@ -14,8 +14,8 @@ import io.mirach.nbd.NbdExport;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.cluster.EndedExport;
+import io.mirach.protocol.cluster.MapScope;
 import java.util.Comparator;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -54,7 +54,7 @@ final class GatewayExports implements ExportCatalog {
     }
 
     /** Does what a newer cluster map orders. Called with ascending versions, by one thread. */
-    void follow(ClusterImage image) {
+    synchronized void follow(ClusterImage image) {
         if (closing) {
             return;
         }
@@ -67,21 +67,31 @@ final class GatewayExports implements ExportCatalog {
         served.forEach(
                 (id, volume) -> {
                     Volume now = image.volumes().get(id);
-                    if (!isAvailable(now)) {
+                    // The map lacks a volume that is still being attached for a client.
+                    if (!isAvailable(now) && (now != null || volume.isAttached())) {
                         volume.withdraw("the volume is gone");
                     } else if (volume.isOrdered() && !isOrdered(image, id)) {
                         volume.withdraw("it is no longer ordered");
-                    } else if (now.lifecycle().size().reconnect()) {
+                    } else if (now != null && now.lifecycle().size().reconnect()) {
                         volume.reconnectFor(now.sizeBytes());
                     }
                 });
-        served.forEach(
-                (id, volume) -> {
-                    if (volume.isIdle() && !isAsServed(image.volumes().get(id), volume)) {
-                        served.remove(id, volume);
-                        metrics.forget(volume.name());
-                    }
-                });
+        forgetIdle(image);
+    }
+
+    private void forgetIdle(ClusterImage image) {
+        served.keySet().forEach(id -> forgetIfIdle(id, image.volumes().get(id)));
+    }
+
+    /**
+     * Under the same lock as every use of {@link #served(Volume)}: a volume is never served twice.
+     */
+    private synchronized void forgetIfIdle(VolumeId id, Volume now) {
+        ServedVolume known = served.get(id);
+        if (known != null && known.isIdle() && !isAsServed(now, known)) {
+            served.remove(id);
+            metrics.forget(known.name());
+        }
     }
 
     /** One that came back from the trash may have another name. */
@@ -98,13 +108,18 @@ final class GatewayExports implements ExportCatalog {
     }
 
     private ServedVolume served(Volume volume) {
+        forgetIfIdle(volume.id(), volume);
         return served.computeIfAbsent(volume.id(), id -> new ServedVolume(client, volume, metrics));
     }
 
-    /** Tries again to attach what was ordered and could not be attached. */
+    /**
+     * Tries again to attach what was ordered and could not be attached, and forgets what was given
+     * back.
+     */
     void retryOrders() {
         if (!closing) {
             served.values().forEach(ServedVolume::attachIfOrdered);
+            forgetIdle(client.image());
         }
     }
 
@@ -112,7 +127,7 @@ final class GatewayExports implements ExportCatalog {
      * Gives back what a former life of this auto-attaching gateway held when it was killed. Its
      * clients are gone with it; should one come back first, it keeps the volume attached.
      */
-    void releaseLeftovers() {
+    synchronized void releaseLeftovers() {
         ClusterImage image = client.image();
         for (VolumeAccess access : image.access().values()) {
             Volume volume = image.volumes().get(access.volume());
@@ -128,18 +143,28 @@ final class GatewayExports implements ExportCatalog {
     }
 
     @Override
-    public Iterator<ExportDescription> list() {
-        ClusterImage image = client.image();
-        return image.volumes().values().stream()
-                .sorted(Comparator.comparing(Volume::name))
-                .flatMap(
-                        volume ->
-                                Stream.concat(
-                                        Stream.of(volume)
-                                                .filter(v -> isOffered(image, v))
-                                                .map(v -> describe(image, v)),
-                                        snapshots.list(image, volume)))
-                .iterator();
+    public CompletableFuture<ExportCatalog.Page> list(String after) {
+        // The map here has what is ordered, and none of the others.
+        CompletableFuture<ClusterImage> map =
+                autoAttach
+                        ? client.newestImage(MapScope.ofPage(after))
+                        : CompletableFuture.completedFuture(client.image());
+        return map.thenApply(
+                image -> {
+                    List<Volume> volumes = MapScope.page(image, after);
+                    return new ExportCatalog.Page(
+                            volumes.stream().flatMap(volume -> exportsOf(image, volume)).iterator(),
+                            volumes.stream()
+                                    .skip(MapScope.PAGE_VOLUMES - 1)
+                                    .findFirst()
+                                    .map(Volume::name));
+                });
+    }
+
+    private Stream<ExportDescription> exportsOf(ClusterImage image, Volume volume) {
+        return Stream.concat(
+                Stream.of(volume).filter(v -> isOffered(image, v)).map(v -> describe(image, v)),
+                snapshots.list(image, volume));
     }
 
     @Override
@@ -153,7 +178,9 @@ final class GatewayExports implements ExportCatalog {
     public CompletableFuture<Optional<ExportDescription>> describeWithBitmaps(
             String name, boolean newest) {
         CompletableFuture<?> asNewAsAsked =
-                newest ? client.newestImage() : CompletableFuture.completedFuture(null);
+                newest
+                        ? client.newestImage(MapScope.TOPOLOGY)
+                        : CompletableFuture.completedFuture(null);
         return asNewAsAsked.thenCompose(
                 image ->
                         SnapshotName.parse(name)
@@ -162,8 +189,8 @@ final class GatewayExports implements ExportCatalog {
     }
 
     /**
-     * What {@code view} makes of the offered volume of that name. A name that is not known here may
-     * be of a volume made a moment ago: then the meta leader's map decides.
+     * What {@code view} makes of the offered volume of that name. A name that is not known here is
+     * looked up at the meta leader.
      */
     private <T> CompletableFuture<Optional<T>> find(
             String name, BiFunction<ClusterImage, Volume, T> view) {
@@ -171,7 +198,8 @@ final class GatewayExports implements ExportCatalog {
         if (known.isPresent() || !VolumeName.isValid(name)) {
             return CompletableFuture.completedFuture(known);
         }
-        return client.newestImage().thenApply(image -> findIn(image, name, view));
+        return client.newestImage(MapScope.ofName(name))
+                .thenApply(image -> findIn(image, name, view));
     }
 
     private <T> Optional<T> findIn(
@@ -233,11 +261,11 @@ final class GatewayExports implements ExportCatalog {
         if (attached || !VolumeName.isValid(name)) {
             return CompletableFuture.completedFuture(known);
         }
-        return client.newestImage()
+        return client.newestImage(MapScope.ofName(name))
                 .thenApply(newest -> findIn(newest, name, (image, volume) -> volume));
     }
 
-    private CompletableFuture<NbdExport> open(String name, Optional<Volume> volume) {
+    private synchronized CompletableFuture<NbdExport> open(String name, Optional<Volume> volume) {
         if (closing) {
             return shuttingDown();
         }

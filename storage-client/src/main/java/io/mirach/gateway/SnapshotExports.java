@@ -12,6 +12,7 @@ import io.mirach.nbd.NbdExport;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.cluster.MapScope;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -60,13 +61,14 @@ final class SnapshotExports {
                                 .comparableWith(bitmaps(volume, s -> s.id() != snapshot.id())));
     }
 
-    /** A snapshot that is not known here may have been taken a moment ago. */
+    /** A snapshot that is not known here is looked up at the meta leader. */
     private CompletableFuture<Optional<ExportDescription>> find(
             SnapshotName name, BiFunction<Volume, Snapshot, ExportDescription> view) {
         Optional<ExportDescription> known = findIn(client.image(), name, view);
         return known.isPresent()
                 ? CompletableFuture.completedFuture(known)
-                : client.newestImage().thenApply(image -> findIn(image, name, view));
+                : client.newestImage(MapScope.ofName(name.volume()))
+                        .thenApply(image -> findIn(image, name, view));
     }
 
     private Optional<ExportDescription> findIn(

@@ -1,18 +1,22 @@
 package io.mirach.model;
 
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.pcollections.TreePMap;
 
 /**
- * The cluster map at one version. Immutable; a change makes a new image with a higher version.
+ * The cluster map at one version. Immutable; a change makes a new image with a higher version,
+ * which shares all else with this one. Members of the meta group have the whole map; others have
+ * its topology and the volumes that they use.
  *
  * @param version grows by one with every change
  * @param nodes by name
@@ -25,22 +29,22 @@ public record ClusterImage(
         UUID clusterId,
         UUID metaGroupId,
         ReplicaSet metaReplicas,
-        Map<String, StorageNode> nodes,
-        Map<PlacementGroupId, PlacementGroup> placementGroups,
-        Map<VolumeId, Volume> volumes,
-        Map<VolumeId, VolumeAccess> access,
+        NodeTable nodes,
+        GroupTable placementGroups,
+        VolumeTable volumes,
+        AccessTable access,
         Map<String, Gateway> gateways,
         Map<String, Project> projects) {
     public ClusterImage {
         Objects.requireNonNull(clusterId, "clusterId");
         Objects.requireNonNull(metaGroupId, "metaGroupId");
         Objects.requireNonNull(metaReplicas, "metaReplicas");
-        nodes = Map.copyOf(nodes);
-        placementGroups = Map.copyOf(placementGroups);
-        volumes = Map.copyOf(volumes);
-        access = Map.copyOf(access);
-        gateways = Map.copyOf(gateways);
-        projects = projects == null ? Map.of() : Map.copyOf(projects);
+        Objects.requireNonNull(nodes, "nodes");
+        Objects.requireNonNull(placementGroups, "placementGroups");
+        Objects.requireNonNull(volumes, "volumes");
+        Objects.requireNonNull(access, "access");
+        gateways = shared(gateways);
+        projects = shared(projects == null ? Map.of() : projects);
     }
 
     /** Without projects. */
@@ -59,12 +63,166 @@ public record ClusterImage(
                 clusterId,
                 metaGroupId,
                 metaReplicas,
+                NodeTable.of(nodes),
+                GroupTable.of(placementGroups),
+                VolumeTable.of(volumes),
+                AccessTable.of(access),
+                gateways,
+                Map.of());
+    }
+
+    /** A table by names in the form that its versions share. */
+    public static <V> TreePMap<String, V> shared(Map<String, V> table) {
+        return table instanceof TreePMap<String, V> tree ? tree : TreePMap.from(table);
+    }
+
+    public ClusterImage at(long next) {
+        return new ClusterImage(
+                next,
+                clusterId,
+                metaGroupId,
+                metaReplicas,
                 nodes,
                 placementGroups,
                 volumes,
                 access,
                 gateways,
+                projects);
+    }
+
+    public ClusterImage withMeta(ReplicaSet next) {
+        return new ClusterImage(
+                version,
+                clusterId,
+                metaGroupId,
+                next,
+                nodes,
+                placementGroups,
+                volumes,
+                access,
+                gateways,
+                projects);
+    }
+
+    public ClusterImage withNodes(Map<String, StorageNode> next) {
+        return new ClusterImage(
+                version,
+                clusterId,
+                metaGroupId,
+                metaReplicas,
+                NodeTable.of(next),
+                placementGroups,
+                volumes,
+                access,
+                gateways,
+                projects);
+    }
+
+    public ClusterImage with(GroupTable next) {
+        return new ClusterImage(
+                version,
+                clusterId,
+                metaGroupId,
+                metaReplicas,
+                nodes,
+                next,
+                volumes,
+                access,
+                gateways,
+                projects);
+    }
+
+    public ClusterImage with(VolumeTable next) {
+        return new ClusterImage(
+                version,
+                clusterId,
+                metaGroupId,
+                metaReplicas,
+                nodes,
+                placementGroups,
+                next,
+                access,
+                gateways,
+                projects);
+    }
+
+    public ClusterImage with(AccessTable next) {
+        return new ClusterImage(
+                version,
+                clusterId,
+                metaGroupId,
+                metaReplicas,
+                nodes,
+                placementGroups,
+                volumes,
+                next,
+                gateways,
+                projects);
+    }
+
+    public ClusterImage withGateways(Map<String, Gateway> next) {
+        return new ClusterImage(
+                version,
+                clusterId,
+                metaGroupId,
+                metaReplicas,
+                nodes,
+                placementGroups,
+                volumes,
+                access,
+                next,
+                projects);
+    }
+
+    public ClusterImage withProjects(Map<String, Project> next) {
+        return new ClusterImage(
+                version,
+                clusterId,
+                metaGroupId,
+                metaReplicas,
+                nodes,
+                placementGroups,
+                volumes,
+                access,
+                gateways,
+                next);
+    }
+
+    /** What everyone needs: nodes, placement groups and the meta group's members. */
+    public ClusterImage topology() {
+        return new ClusterImage(
+                version,
+                clusterId,
+                metaGroupId,
+                metaReplicas,
+                nodes,
+                placementGroups,
+                Map.of(),
+                Map.of(),
                 Map.of());
+    }
+
+    public boolean hasTopologyOf(ClusterImage other) {
+        return metaReplicas.equals(other.metaReplicas)
+                && nodes.equals(other.nodes)
+                && placementGroups.equals(other.placementGroups);
+    }
+
+    /** The volumes that have changed, or whose access has. */
+    public Set<VolumeId> volumesChangedSince(ClusterImage older) {
+        Set<VolumeId> changed = new TreeSet<>(volumes.changedSince(older.volumes));
+        changed.addAll(access.changedSince(older.access));
+        return changed;
+    }
+
+    /** Where the meta group's members serve the native protocol, sorted. */
+    public List<String> metaAddresses() {
+        return metaReplicas.replicas().stream()
+                .map(replica -> nodes.get(replica.node()))
+                .filter(Objects::nonNull)
+                .map(StorageNode::nativeAddress)
+                .sorted()
+                .toList();
     }
 
     public boolean hasProject(String name) {
@@ -79,14 +237,12 @@ public record ClusterImage(
 
     /** The volume of that name: neither one that is being deleted nor one in the trash. */
     public Optional<Volume> volumeNamed(String name) {
-        return volumes.values().stream()
-                .filter(v -> v.name().equals(name) && v.exists())
-                .findFirst();
+        return volumes.named(name).filter(Volume::exists).findFirst();
     }
 
     /** The clones that read from a volume, in no order. */
     public Stream<Volume> clonesOf(VolumeId parent) {
-        return volumes.values().stream().filter(v -> v.isCloneOf(parent));
+        return volumes.clonesOf(parent);
     }
 
     /**
@@ -115,9 +271,8 @@ public record ClusterImage(
 
     /** The volumes of which snapshots are being taken at one instant, under that id. */
     public List<Volume> volumesOfSetBeingTaken(long set) {
-        return volumes.values().stream()
+        return volumes.beingSealed()
                 .filter(volume -> volume.setBeingTaken().filter(id -> id == set).isPresent())
-                .sorted(Comparator.comparing(Volume::id))
                 .toList();
     }
 
@@ -134,7 +289,7 @@ public record ClusterImage(
 
     /** The node that holds a data dir. */
     public Optional<StorageNode> nodeOfDataDir(UUID dataDir) {
-        return nodes.values().stream().filter(n -> n.dataDir(dataDir).isPresent()).findFirst();
+        return nodes.ofDataDir(dataDir);
     }
 
     /** Every group's members, the meta group's among them. */
@@ -146,10 +301,13 @@ public record ClusterImage(
 
     /** How many replicas a node has, or is about to have; the meta group's count. */
     public int replicasOn(String node) {
-        return (int)
-                replicaSets()
-                        .flatMap(set -> set.holders().stream())
-                        .filter(replica -> replica.node().equals(node))
-                        .count();
+        return replicasByNode().getOrDefault(node, 0);
+    }
+
+    /** The same of all nodes that have any. */
+    public Map<String, Integer> replicasByNode() {
+        return replicaSets()
+                .flatMap(set -> set.holders().stream())
+                .collect(Collectors.toMap(Replica::node, replica -> 1, Integer::sum));
     }
 }

@@ -1,6 +1,5 @@
 package io.mirach.model;
 
-import java.util.List;
 import java.util.Optional;
 
 /** Volumes that share a quota. */
@@ -40,14 +39,20 @@ public record Project(String name, Quota quota) {
      * @param bytes the sizes of its volumes, however much of them is written
      */
     public record Use(long bytes, long volumes, long snapshots) {
-        static Use of(List<Volume> volumes) {
+        static final Use NONE = new Use(0, 0, 0);
+
+        static Use of(Volume volume) {
             return new Use(
-                    volumes.stream().mapToLong(Use::bytesOf).sum(),
-                    volumes.size(),
-                    volumes.stream()
-                            .flatMap(volume -> volume.snapshots().stream())
-                            .filter(Snapshot::visible)
-                            .count());
+                    bytesOf(volume),
+                    1,
+                    volume.snapshots().stream().filter(Snapshot::visible).count());
+        }
+
+        Use plus(Use other, int times) {
+            return new Use(
+                    bytes + times * other.bytes,
+                    volumes + times * other.volumes,
+                    snapshots + times * other.snapshots);
         }
 
         /** A volume that is growing has its new size already. */
@@ -60,14 +65,5 @@ public record Project(String name, Quota quota) {
     public Project {
         VolumeName.check(name);
         quota = quota == null ? Quota.NONE : quota;
-    }
-
-    /** What the project of that name has. */
-    public static Use useOf(ClusterImage image, String project) {
-        return Use.of(
-                image.volumes().values().stream()
-                        .filter(Volume::exists)
-                        .filter(volume -> volume.lifecycle().labels().project().equals(project))
-                        .toList());
     }
 }

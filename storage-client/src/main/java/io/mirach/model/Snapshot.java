@@ -46,7 +46,10 @@ public record Snapshot(
         Objects.requireNonNull(state, "state");
         // Absent from what releases without rollback, protection, backups and sets have written.
         base = Objects.requireNonNullElse(base, Optional.empty());
-        protection = Objects.requireNonNullElse(protection, Protection.NONE);
+        protection =
+                protection == null || protection.equals(Protection.NONE)
+                        ? Protection.NONE
+                        : protection;
         scheduled = Objects.requireNonNullElse(scheduled, false);
         digest = Objects.requireNonNullElse(digest, Optional.empty());
         set = Objects.requireNonNullElse(set, Optional.empty());
@@ -79,7 +82,7 @@ public record Snapshot(
     }
 
     public Snapshot on(Optional<Base> next) {
-        return copy(state, next, protection, scheduled, digest, set);
+        return next.equals(base) ? this : copy(state, next, protection, scheduled, digest, set);
     }
 
     public Snapshot with(Protection next) {

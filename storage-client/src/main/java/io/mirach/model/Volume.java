@@ -234,6 +234,15 @@ public record Volume(
                 draft.lifecycle);
     }
 
+    /** With other snapshots, and nothing else changed. */
+    public Volume withSnapshots(List<Snapshot> others) {
+        return with(new SnapshotTree(others, headBase));
+    }
+
+    public String project() {
+        return lifecycle.labels().project();
+    }
+
     /** Whether it can be used, and has its name: neither is it being deleted nor in the trash. */
     public boolean exists() {
         return state != State.DELETING && lifecycle.trashed().isEmpty();
@@ -249,17 +258,10 @@ public record Volume(
         return new SnapshotTree(snapshots, headBase);
     }
 
-    /** Whether this is a clone that reads from that volume. */
-    public boolean isCloneOf(VolumeId parent) {
-        return origin.filter(o -> o.volume().equals(parent)).isPresent();
-    }
-
     /** With a snapshot that it has, changed. */
     public Volume withSnapshot(Snapshot changed) {
-        return with(
-                new SnapshotTree(
-                        snapshots.stream().map(s -> s.id() == changed.id() ? changed : s).toList(),
-                        headBase));
+        return withSnapshots(
+                snapshots.stream().map(s -> s.id() == changed.id() ? changed : s).toList());
     }
 
     /** The one of that name that users know of. */

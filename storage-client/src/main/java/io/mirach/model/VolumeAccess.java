@@ -4,7 +4,9 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -54,6 +56,15 @@ public record VolumeAccess(
     /** The attachments that are a right, or become one. */
     public Stream<Attachment> held() {
         return attachments.stream().filter(Attachment::held);
+    }
+
+    /** Those that hold the volume, have the order to offer it, or are to learn why it was taken. */
+    public Set<String> gateways() {
+        return Stream.concat(
+                        Stream.concat(attachments.stream(), taken.stream())
+                                .map(Attachment::gateway),
+                        exports.stream().map(Export::gateway))
+                .collect(Collectors.toSet());
     }
 
     public Optional<Attachment> heldBy(String gateway) {

@@ -9,8 +9,25 @@ import java.util.concurrent.CompletableFuture;
  * #open} may attach.
  */
 public interface ExportCatalog {
-    /** What LIST shows, in the order shown; asked for bit by bit, on one thread. */
-    Iterator<ExportDescription> list();
+    /**
+     * A part of what LIST shows.
+     *
+     * @param exports in the order shown; asked for bit by bit, on one thread
+     * @param next where the list goes on; empty at its end
+     */
+    record Page(Iterator<ExportDescription> exports, Optional<String> next) {
+        /** A list that is at hand as a whole. */
+        public static CompletableFuture<Page> only(Iterator<ExportDescription> exports) {
+            return CompletableFuture.completedFuture(new Page(exports, Optional.empty()));
+        }
+    }
+
+    /**
+     * What LIST shows. Fails as {@link #describe} does.
+     *
+     * @param after {@link Page#next} of the page before; empty for the first
+     */
+    CompletableFuture<Page> list(String after);
 
     /**
      * What INFO tells; empty if a client could not open an export of that name now. Fails with

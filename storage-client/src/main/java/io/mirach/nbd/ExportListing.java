@@ -1,6 +1,10 @@
 package io.mirach.nbd;
 
+import io.mirach.protocol.FutureFailure;
+import io.mirach.protocol.MirachException;
 import java.util.Iterator;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 
 /**
  * The answer to one LIST. It goes out in steps, as the client takes it, so that it holds no more
@@ -10,20 +14,41 @@ import java.util.Iterator;
 final class ExportListing {
     private static final int STEP_EXPORTS = 256;
 
-    private final Iterator<ExportDescription> exports;
+    private final ExportCatalog catalog;
     private final OptionReplies replies;
+    private CompletableFuture<ExportCatalog.Page> page;
 
-    ExportListing(Iterator<ExportDescription> exports, OptionReplies replies) {
-        this.exports = exports;
+    ExportListing(ExportCatalog catalog, OptionReplies replies) {
+        this.catalog = catalog;
         this.replies = replies;
+        this.page = catalog.list("");
+    }
+
+    /** Ends when the next step can be written. */
+    CompletableFuture<?> ready() {
+        return page;
     }
 
     /** Writes the next ones, then the end if these were the last; returns whether they were. */
     boolean writeStep() {
+        ExportCatalog.Page current;
+        try {
+            current = page.join();
+        } catch (CompletionException failure) {
+            MirachException cause = FutureFailure.named(failure);
+            replies.error(
+                    NbdProtocol.OPT_LIST, OptionReplies.errorOf(cause.code()), cause.toString());
+            return true;
+        }
+        Iterator<ExportDescription> exports = current.exports();
         for (int i = 0; i < STEP_EXPORTS && exports.hasNext(); i++) {
             replies.server(NbdProtocol.OPT_LIST, exports.next());
         }
         if (exports.hasNext()) {
+            return false;
+        }
+        if (current.next().isPresent()) {
+            page = catalog.list(current.next().get());
             return false;
         }
         replies.ack(NbdProtocol.OPT_LIST);

@@ -222,7 +222,7 @@ final class Negotiation implements Phase {
             replies.invalid(option, "LIST takes no data");
             return;
         }
-        listing = new ExportListing(catalog.list(), replies);
+        listing = new ExportListing(catalog, replies);
         state = State.LISTING;
         listOn();
     }
@@ -232,10 +232,16 @@ final class Negotiation implements Phase {
         if (inactive || state != State.LISTING || !ctx.channel().isWritable()) {
             return;
         }
+        if (!listing.ready().isDone()) {
+            stopDeadline();
+            listing.ready().whenComplete((page, failure) -> ctx.executor().execute(this::listOn));
+            return;
+        }
         boolean done = listing.writeStep();
         nextOption();
         if (done) {
             listing = null;
+            replies.flush();
             session.resumeLater();
         } else {
             state = State.LISTING;

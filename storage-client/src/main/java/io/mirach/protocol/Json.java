@@ -12,12 +12,23 @@ import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
+import io.mirach.model.AccessTable;
 import io.mirach.model.Epoch;
+import io.mirach.model.GroupTable;
 import io.mirach.model.LayerId;
+import io.mirach.model.NodeTable;
+import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Slot;
+import io.mirach.model.StorageNode;
+import io.mirach.model.Volume;
+import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeTable;
 import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.ToLongFunction;
 
@@ -31,6 +42,7 @@ public final class Json {
             JsonMapper.builder()
                     .addModule(new Jdk8Module())
                     .addModule(ids())
+                    .addModule(tables())
                     .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
                     .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
                     .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
@@ -41,6 +53,34 @@ public final class Json {
     /** Shared; must not be reconfigured. */
     public static ObjectMapper mapper() {
         return MAPPER;
+    }
+
+    private static SimpleModule tables() {
+        return new SimpleModule("mirach-tables")
+                .addDeserializer(
+                        NodeTable.class, table(String.class, StorageNode.class, NodeTable::of))
+                .addDeserializer(
+                        GroupTable.class,
+                        table(PlacementGroupId.class, PlacementGroup.class, GroupTable::of))
+                .addDeserializer(
+                        VolumeTable.class, table(VolumeId.class, Volume.class, VolumeTable::of))
+                .addDeserializer(
+                        AccessTable.class,
+                        table(VolumeId.class, VolumeAccess.class, AccessTable::of));
+    }
+
+    private static <K, V, T> JsonDeserializer<T> table(
+            Class<K> key, Class<V> value, Function<Map<K, V>, T> table) {
+        return new JsonDeserializer<>() {
+            @Override
+            public T deserialize(JsonParser in, DeserializationContext context) throws IOException {
+                return table.apply(
+                        context.readValue(
+                                in,
+                                context.getTypeFactory()
+                                        .constructMapType(HashMap.class, key, value)));
+            }
+        };
     }
 
     private static SimpleModule ids() {

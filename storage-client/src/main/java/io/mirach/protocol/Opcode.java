@@ -21,6 +21,9 @@ public enum Opcode {
     /** One gateway's sign of life for all of its attachments. */
     RENEW_ATTACHMENTS(36),
 
+    /** What a node outside of the meta group needs to know of some volumes. */
+    GET_HEADS(37),
+
     /** A node's heartbeat to the meta leader. */
     HEARTBEAT(48),
     /** A change of the cluster map, passed on to the meta leader. */

@@ -23,7 +23,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalDouble;
@@ -283,8 +282,8 @@ final class QemuImg {
         }
 
         @Override
-        public Iterator<ExportDescription> list() {
-            return List.of(description()).iterator();
+        public CompletableFuture<ExportCatalog.Page> list(String after) {
+            return ExportCatalog.Page.only(List.of(description()).iterator());
         }
 
         @Override

@@ -33,6 +33,7 @@ public final class FakeAdminServer implements AutoCloseable {
 
     private final HttpServer server;
     private final Map<String, Deque<Answer>> answers = new ConcurrentHashMap<>();
+    private final Map<String, String> links = new ConcurrentHashMap<>();
     private final List<Received> received = new CopyOnWriteArrayList<>();
 
     public FakeAdminServer() throws IOException {
@@ -74,6 +75,12 @@ public final class FakeAdminServer implements AutoCloseable {
         }
     }
 
+    /** The answers to a call say that the list goes on at a path. */
+    public FakeAdminServer link(String call, String next) {
+        links.put(call, next);
+        return this;
+    }
+
     public FakeAdminServer raw(String call, int status, String body) {
         return add(call, new Answer(status, body, false));
     }
@@ -88,8 +95,14 @@ public final class FakeAdminServer implements AutoCloseable {
         return this;
     }
 
+    /** The first page of a list is laid out under the path of the list. */
     private void answer(HttpExchange exchange) throws IOException {
-        String call = exchange.getRequestMethod() + " " + exchange.getRequestURI();
+        String call =
+                exchange.getRequestMethod()
+                        + " "
+                        + exchange.getRequestURI()
+                                .toString()
+                                .replaceFirst("\\?limit=1000(&after=\\w+%3A0)?$", "");
         byte[] body = exchange.getRequestBody().readAllBytes();
         received.add(
                 new Received(
@@ -104,6 +117,9 @@ public final class FakeAdminServer implements AutoCloseable {
         }
         byte[] bytes = answer.body().getBytes(java.nio.charset.StandardCharsets.UTF_8);
         exchange.getResponseHeaders().add("Content-Type", "application/json");
+        if (links.containsKey(call)) {
+            exchange.getResponseHeaders().add("Link", "<" + links.get(call) + ">; rel=\"next\"");
+        }
         exchange.sendResponseHeaders(answer.status(), bytes.length == 0 ? -1 : bytes.length);
         exchange.getResponseBody().write(bytes);
         exchange.close();

@@ -23,6 +23,7 @@ import io.mirach.nbd.SparseVolume;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.cluster.EndedExport;
+import io.mirach.protocol.cluster.MapScope;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -224,7 +225,7 @@ final class FakeCluster implements MirachClient {
     }
 
     @Override
-    public synchronized CompletableFuture<ClusterImage> newestImage() {
+    public synchronized CompletableFuture<ClusterImage> newestImage(MapScope also) {
         if (unreachable) {
             return CompletableFuture.failedFuture(
                     new MirachException(ErrorCode.UNREACHABLE, "no meta leader"));
@@ -257,7 +258,7 @@ final class FakeCluster implements MirachClient {
 
     @Override
     public CompletableFuture<AttachedVolume> attach(VolumeId volume, Attachment.Mode mode) {
-        return newestImage()
+        return newestImage(MapScope.TOPOLOGY)
                 .thenCompose(newest -> attach(newest.volumes().get(volume).name(), mode));
     }
 

@@ -8,6 +8,7 @@ import io.mirach.nbd.ExportDescription;
 import io.mirach.nbd.SessionClient;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.cluster.EndedExport;
+import io.mirach.protocol.cluster.MapScope;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -38,6 +39,19 @@ class GatewayExportsTest {
             assertThat(client.knows("beta")).isTrue();
         }
         assertThat(cluster.events()).isEmpty();
+    }
+
+    @Test
+    void aListOfSeveralPagesHasEachVolumeOnce() {
+        for (int i = 2; i < 2 * MapScope.PAGE_VOLUMES; i++) {
+            cluster.addVolume("vm" + i);
+        }
+        try (SessionClient client = new SessionClient(exports(true))) {
+            assertThat(client.list())
+                    .hasSize(2 * MapScope.PAGE_VOLUMES)
+                    .isSorted()
+                    .doesNotHaveDuplicates();
+        }
     }
 
     @Test

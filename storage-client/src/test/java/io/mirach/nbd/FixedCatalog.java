@@ -5,7 +5,6 @@ import io.mirach.nbd.ExportDescription.DirtyBitmap;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,8 +31,9 @@ public final class FixedCatalog implements ExportCatalog {
     }
 
     @Override
-    public synchronized Iterator<ExportDescription> list() {
-        return volumes.values().stream().map(this::describe).toList().iterator();
+    public synchronized CompletableFuture<ExportCatalog.Page> list(String after) {
+        return ExportCatalog.Page.only(
+                volumes.values().stream().map(this::describe).toList().iterator());
     }
 
     @Override

@@ -10,7 +10,6 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -76,11 +75,12 @@ class HandshakeLimitsTest {
         private final AtomicInteger told = new AtomicInteger();
 
         @Override
-        public Iterator<ExportDescription> list() {
-            return IntStream.range(0, COUNT)
-                    .peek(i -> told.incrementAndGet())
-                    .mapToObj(i -> new ExportDescription("volume-" + i, 4096, false, ""))
-                    .iterator();
+        public CompletableFuture<ExportCatalog.Page> list(String after) {
+            return ExportCatalog.Page.only(
+                    IntStream.range(0, COUNT)
+                            .peek(i -> told.incrementAndGet())
+                            .mapToObj(i -> new ExportDescription("volume-" + i, 4096, false, ""))
+                            .iterator());
         }
 
         @Override

@@ -25,6 +25,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.GroupOrder;
+import io.mirach.protocol.cluster.MapScope;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -206,7 +207,7 @@ class SnapshotIT {
         long last = SIZE_BYTES - EXTENT_BYTES;
         write(volume, last, 4096, 3);
         admin.resizeVolume("vm1", new ResizeRequest(2 * SIZE_BYTES, false, false));
-        await(client.newestImage());
+        await(client.newestImage(MapScope.TOPOLOGY));
         write(volume, 2 * SIZE_BYTES - 4096, 4096, 4);
         assertThat(read(volume, last, 4096)).containsOnly(3);
         ResizeRequest half = new ResizeRequest(SIZE_BYTES / 2, true, false);

@@ -8,8 +8,8 @@ import io.mirach.admin.Routes;
 import io.mirach.admin.SnapshotView;
 import io.mirach.cli.ByteSize;
 import io.mirach.cli.ChangeCommand;
+import io.mirach.cli.ListCommand;
 import io.mirach.cli.MirachCommand;
-import io.mirach.cli.ReadCommand;
 import io.mirach.cli.Table;
 import io.mirach.cli.Wording;
 import io.mirach.model.Snapshot;
@@ -23,6 +23,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -179,7 +180,7 @@ public final class SnapshotCommands {
             name = "ls",
             description = "List the snapshots, of one volume or of all, the oldest first.",
             footer = {"", "Examples:", "  mirach snapshot ls vm1", "  mirach snapshot ls -o json"})
-    static final class Ls extends ReadCommand<List<SnapshotView>> {
+    static final class Ls extends ListCommand<SnapshotView> {
         @Parameters(paramLabel = "VOLUME", arity = "0..1", description = "Default: all volumes.")
         String volume = "";
 
@@ -193,14 +194,14 @@ public final class SnapshotCommands {
         }
 
         @Override
-        protected List<SnapshotView> fetch(AdminClient client) {
+        protected Stream<List<SnapshotView>> pages(AdminClient client) {
             return volume.isEmpty()
-                    ? client.snapshots()
-                    : client.snapshots(VolumeCommands.checkedName(volume));
+                    ? client.snapshotPages()
+                    : Stream.of(client.snapshots(VolumeCommands.checkedName(volume)));
         }
 
         @Override
-        protected void print(List<SnapshotView> snapshots, PrintWriter out) {
+        protected Table table(List<SnapshotView> snapshots) {
             List<String> headings =
                     new ArrayList<>(
                             List.of(
@@ -239,7 +240,7 @@ public final class SnapshotCommands {
                 }
                 table.row(cells.toArray());
             }
-            table.print(out, "");
+            return table;
         }
 
         private String protectedFor(SnapshotView s) {

@@ -10,6 +10,7 @@ import io.mirach.admin.Routes;
 import io.mirach.admin.VolumeView;
 import io.mirach.cli.ByteSize;
 import io.mirach.cli.ChangeCommand;
+import io.mirach.cli.ListCommand;
 import io.mirach.cli.ReadCommand;
 import io.mirach.cli.Table;
 import io.mirach.cli.Wording;
@@ -23,6 +24,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -186,7 +188,7 @@ public final class VolumeCommands {
                 "  mirach volume ls -o json",
                 "  mirach volume ls --project web --tag env=test --tag owner"
             })
-    static final class Ls extends ReadCommand<List<VolumeView>> {
+    static final class Ls extends ListCommand<VolumeView> {
         @Mixin LabelOptions labels = new LabelOptions();
 
         @Override
@@ -195,12 +197,12 @@ public final class VolumeCommands {
         }
 
         @Override
-        protected List<VolumeView> fetch(AdminClient client) {
-            return client.volumes().stream().filter(labels::choose).toList();
+        protected Stream<List<VolumeView>> pages(AdminClient client) {
+            return client.volumePages().map(page -> page.stream().filter(labels::choose).toList());
         }
 
         @Override
-        protected void print(List<VolumeView> volumes, PrintWriter out) {
+        protected Table table(List<VolumeView> volumes) {
             boolean labelled =
                     volumes.stream().anyMatch(v -> !v.labels().equals(VolumeLabels.NONE));
             List<String> headings =
@@ -232,7 +234,7 @@ public final class VolumeCommands {
                 }
                 table.row(cells.toArray());
             }
-            table.print(out, "");
+            return table;
         }
     }
 

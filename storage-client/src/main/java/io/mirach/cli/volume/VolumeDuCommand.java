@@ -43,10 +43,10 @@ final class VolumeDuCommand extends ReadCommand<SpaceView> {
     /** Nodes count when they are asked, which may take longer than a call. */
     @Override
     protected SpaceView fetch(AdminClient client) throws InterruptedException {
-        SpaceView space = client.space();
+        SpaceView space = look(client);
         for (int looks = 1; !space.complete() && looks < MAX_LOOKS; looks++) {
             MirachCommand.contextOf(spec).clock().pause(LOOK_AGAIN);
-            space = client.space();
+            space = look(client);
         }
         if (volume.isEmpty()) {
             return space;
@@ -61,6 +61,10 @@ final class VolumeDuCommand extends ReadCommand<SpaceView> {
                     ErrorCode.NO_SUCH_VOLUME, "there is no volume '" + name + "'");
         }
         return new SpaceView(space.complete(), only, space.removingBytes(), space.disks());
+    }
+
+    private SpaceView look(AdminClient client) {
+        return volume.isEmpty() ? client.space() : client.space(VolumeCommands.checkedName(volume));
     }
 
     @Override

@@ -1,7 +1,10 @@
 package io.mirach.protocol.cluster;
 
+import io.mirach.model.AccessTable;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Gateway;
+import io.mirach.model.GroupTable;
+import io.mirach.model.IdTable;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Project;
@@ -10,11 +13,13 @@ import io.mirach.model.StorageNode;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeTable;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /** What changed between two versions of the cluster map: entries set, and keys removed. */
@@ -71,21 +76,41 @@ public record ClusterDelta(
                             + " on image of version "
                             + image.version());
         }
-        return new ClusterImage(
-                toVersion,
-                image.clusterId(),
-                image.metaGroupId(),
-                metaReplicas.orElse(image.metaReplicas()),
-                patched(image.nodes(), nodes, StorageNode::name, removedNodes),
-                patched(
-                        image.placementGroups(),
-                        placementGroups,
-                        PlacementGroup::id,
-                        removedPlacementGroups),
-                patched(image.volumes(), volumes, Volume::id, removedVolumes),
-                patched(image.access(), access, VolumeAccess::volume, removedAccess),
-                patched(image.gateways(), gateways, Gateway::name, removedGateways),
-                patched(image.projects(), projects, Project::name, removedProjects));
+        return image.at(toVersion)
+                .withMeta(metaReplicas.orElse(image.metaReplicas()))
+                .withNodes(patched(image.nodes(), nodes, StorageNode::name, removedNodes))
+                .with(
+                        edited(
+                                edited(
+                                        image.placementGroups(),
+                                        removedPlacementGroups,
+                                        GroupTable::without),
+                                placementGroups,
+                                GroupTable::with))
+                .with(
+                        edited(
+                                edited(image.volumes(), removedVolumes, VolumeTable::without),
+                                volumes,
+                                VolumeTable::with))
+                .with(
+                        edited(
+                                edited(image.access(), removedAccess, AccessTable::without),
+                                access,
+                                AccessTable::with))
+                .withGateways(patched(image.gateways(), gateways, Gateway::name, removedGateways))
+                .withProjects(patched(image.projects(), projects, Project::name, removedProjects));
+    }
+
+    private static <T, E> T edited(T table, List<E> edits, BiFunction<T, E, T> edit) {
+        T next = table;
+        for (E each : edits) {
+            next = edit.apply(next, each);
+        }
+        return next;
+    }
+
+    private static <K, V> List<V> changed(IdTable<K, V> from, IdTable<K, V> to) {
+        return to.changedSince(from).stream().map(to::get).filter(Objects::nonNull).toList();
     }
 
     private static <K, V> List<V> changed(Map<K, V> from, Map<K, V> to) {
@@ -102,6 +127,10 @@ public record ClusterDelta(
         return values;
     }
 
+    private static <K, V> List<K> removed(IdTable<K, V> from, IdTable<K, V> to) {
+        return to.changedSince(from).stream().filter(key -> !to.containsKey(key)).toList();
+    }
+
     private static <K, V> List<K> removed(Map<K, V> from, Map<K, V> to) {
         if (from == to) {
             return List.of();
@@ -111,14 +140,13 @@ public record ClusterDelta(
         return keys;
     }
 
-    private static <K, V> Map<K, V> patched(
-            Map<K, V> base, List<V> set, Function<V, K> keyOf, List<K> removed) {
-        if (set.isEmpty() && removed.isEmpty()) {
-            return base;
-        }
-        Map<K, V> result = new HashMap<>(base);
-        removed.forEach(result::remove);
-        set.forEach(value -> result.put(keyOf.apply(value), value));
-        return result;
+    private static <V> Map<String, V> patched(
+            Map<String, V> base, List<V> set, Function<V, String> nameOf, List<String> removed) {
+        return set.isEmpty() && removed.isEmpty()
+                ? base
+                : edited(
+                        ClusterImage.shared(base).minusAll(removed),
+                        set,
+                        (table, value) -> table.plus(nameOf.apply(value), value));
     }
 }

@@ -1,17 +1,36 @@
 package io.mirach.protocol.cluster;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.ClusterImage;
 import java.util.Objects;
 import java.util.Optional;
 
 /**
- * A newer cluster map: whole, or as a delta from the version that the asker knew.
+ * A newer cluster map in one of three forms; in none if the node has nothing newer.
  *
- * @param image the whole map; empty when {@code delta} is given or nothing is newer
+ * @param version through which the answer is complete: what it does not name has not changed
+ * @param image the whole map
+ * @param delta of the whole map, from the version that the asker knew
+ * @param part for who has named a scope
  */
-public record MapUpdate(long version, Optional<ClusterImage> image, Optional<ClusterDelta> delta) {
+@JsonInclude(JsonInclude.Include.NON_ABSENT)
+public record MapUpdate(
+        long version,
+        Optional<ClusterImage> image,
+        Optional<ClusterDelta> delta,
+        Optional<MapPart> part) {
     public MapUpdate {
         Objects.requireNonNull(image, "image");
         Objects.requireNonNull(delta, "delta");
+        Objects.requireNonNull(part, "part");
+    }
+
+    /** Of the whole map. */
+    public MapUpdate(long version, Optional<ClusterImage> image, Optional<ClusterDelta> delta) {
+        this(version, image, delta, Optional.empty());
+    }
+
+    public MapUpdate(long version, MapPart part) {
+        this(version, Optional.empty(), Optional.empty(), Optional.of(part));
     }
 }

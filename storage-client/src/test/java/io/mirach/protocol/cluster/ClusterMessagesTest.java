@@ -143,7 +143,7 @@ class ClusterMessagesTest {
                         new Hello(1, Optional.of(DIR), "node-1"),
                         new Hello(1, Optional.empty(), ""),
                         GetMap.poll(5, 1000),
-                        GetMap.newest(5),
+                        GetMap.poll(5, 0).toLeader(),
                         new MapUpdate(5, Optional.empty(), Optional.empty()),
                         new MapUpdate(
                                 9,
@@ -182,7 +182,9 @@ class ClusterMessagesTest {
                         decode(
                                 "\u0001{\"knownVersion\":5,\"waitMs\":7,\"newest\":true,\"more\":[1]}",
                                 GetMap.class))
-                .isEqualTo(new GetMap(5, 7, true));
+                .isEqualTo(
+                        new GetMap(
+                                5, 7, true, Optional.empty(), Optional.empty(), Optional.empty()));
         assertMalformed("\u0001{\"knownVersion\":5}", GetMap.class);
         assertMalformed("\u0001{\"volume\":1}", DetachRequest.class);
         assertMalformed("\u0001{\"volume\":0,\"epoch\":1}", DetachRequest.class);

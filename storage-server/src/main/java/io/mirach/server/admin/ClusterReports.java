@@ -82,17 +82,26 @@ final class ClusterReports {
     }
 
     List<NodeSummary> nodes() {
+        Map<String, Integer> replicas = image.replicasByNode();
         return sorted(image.nodes().values(), Comparator.comparing(StorageNode::name)).stream()
-                .map(this::node)
+                .map(node -> node(node, replicas))
                 .toList();
     }
 
     NodeSummary node(StorageNode node) {
-        return summary(image, node, seen.isUp(node.name()), seen.lastSeenMs(node.name()), nowMs);
+        return node(node, image.replicasByNode());
+    }
+
+    private NodeSummary node(StorageNode node, Map<String, Integer> replicas) {
+        return summary(replicas, node, seen.isUp(node.name()), seen.lastSeenMs(node.name()), nowMs);
     }
 
     static NodeSummary summary(
-            ClusterImage image, StorageNode node, boolean up, OptionalLong lastSeenMs, long nowMs) {
+            Map<String, Integer> replicas,
+            StorageNode node,
+            boolean up,
+            OptionalLong lastSeenMs,
+            long nowMs) {
         return new NodeSummary(
                 node.name(),
                 node.nativeAddress(),
@@ -105,7 +114,7 @@ final class ClusterReports {
                 node.dataDirs().size(),
                 node.duty().state(),
                 Math.max(0, node.duty().maintenanceUntilMs() - nowMs),
-                image.replicasOn(node.name()));
+                replicas.getOrDefault(node.name(), 0));
     }
 
     // ---- placement groups ----
@@ -296,8 +305,7 @@ final class ClusterReports {
      * times, or never took one.
      */
     Optional<Long> scheduleLateMs(Volume volume) {
-        OptionalLong newest =
-                Upkeep.scheduled(volume).stream().mapToLong(Snapshot::createdAtMs).max();
+        OptionalLong newest = Upkeep.lastTakenAtMs(volume);
         return volume.lifecycle()
                 .schedule()
                 .filter(schedule -> newest.isPresent())
@@ -408,8 +416,8 @@ final class ClusterReports {
 
     private GatewayView gateway(Gateway gateway) {
         List<String> held =
-                image.attachments()
-                        .filter(Attachment::held)
+                image.access().volumesOf(gateway.name()).stream()
+                        .flatMap(id -> image.accessTo(id).held())
                         .filter(a -> a.gateway().equals(gateway.name()))
                         .map(a -> image.volumes().get(a.volume()).name())
                         .sorted()

@@ -8,7 +8,9 @@ import static io.mirach.server.admin.HttpMessages.pg;
 import static io.mirach.server.admin.HttpMessages.query;
 
 import io.mirach.admin.AddNodeRequest;
+import io.mirach.admin.GatewayView;
 import io.mirach.admin.NodeDutyRequest;
+import io.mirach.admin.NodeSummary;
 import io.mirach.admin.RecoverRequest;
 import io.mirach.admin.Routes;
 import io.mirach.admin.ScrubRequest;
@@ -21,8 +23,15 @@ final class ClusterRoutes {
         routes.get(Routes.STATUS, (admin, request) -> admin.statusAdmin().status());
         routes.get(
                 Routes.DF, (admin, request) -> admin.statusAdmin().observedReports().space().df());
-        routes.get(Routes.SPACE, (admin, request) -> admin.statusAdmin().space());
-        routes.get(Routes.GATEWAYS, (admin, request) -> admin.statusAdmin().reports().gateways());
+        routes.get(
+                Routes.SPACE, (admin, request) -> admin.statusAdmin().space(new Paging(request)));
+        routes.get(
+                Routes.GATEWAYS,
+                (admin, request) ->
+                        Paging.byName(
+                                request,
+                                admin.statusAdmin().reports().gateways(),
+                                GatewayView::name));
         routes.delete(
                 Routes.GATEWAY,
                 (admin, request) ->
@@ -33,7 +42,13 @@ final class ClusterRoutes {
     }
 
     private static void nodes(LeaderRoutes routes) {
-        routes.get(Routes.NODES, (admin, request) -> admin.statusAdmin().observedReports().nodes());
+        routes.get(
+                Routes.NODES,
+                (admin, request) ->
+                        Paging.byName(
+                                request,
+                                admin.statusAdmin().observedReports().nodes(),
+                                NodeSummary::name));
         routes.get(Routes.NODE_LOSS, (admin, request) -> admin.nodeAdmin().loss(nodeName(request)));
         routes.get(Routes.ADVICE, (admin, request) -> admin.nodeAdmin().advice());
         routes.post(
@@ -52,7 +67,16 @@ final class ClusterRoutes {
     private static void placementGroups(LeaderRoutes routes) {
         routes.get(
                 Routes.PGS,
-                (admin, request) -> admin.statusAdmin().observedReports().placementGroups());
+                (admin, request) ->
+                        new Paging(request)
+                                .of(
+                                        admin
+                                                .statusAdmin()
+                                                .observedReports()
+                                                .placementGroups()
+                                                .stream(),
+                                        view -> new Paging.Cursor("pg", view.id()))
+                                .toList());
         routes.order(
                 Routes.PGS_SCRUB,
                 (admin, request) -> admin.scrubAdmin().scrub(body(request, ScrubRequest.class)));

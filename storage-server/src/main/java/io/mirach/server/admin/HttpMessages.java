@@ -1,5 +1,6 @@
 package io.mirach.server.admin;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonMappingException;
@@ -13,6 +14,7 @@ import io.mirach.protocol.MirachException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -124,9 +126,20 @@ final class HttpMessages {
     static void answer(Context request, Object view) {
         IfMatch.tagOf(view).ifPresent(tag -> request.header("ETag", tag));
         try {
-            request.contentType("application/json").result(Json.mapper().writeValueAsBytes(view));
+            request.contentType("application/json");
+            if (view instanceof Stream<?>) {
+                // It may be larger than the heap.
+                Json.mapper()
+                        .writer()
+                        .without(JsonGenerator.Feature.AUTO_CLOSE_TARGET)
+                        .writeValue(request.outputStream(), view);
+            } else {
+                request.result(Json.mapper().writeValueAsBytes(view));
+            }
         } catch (JsonProcessingException e) {
             throw new IllegalStateException("cannot write " + view, e);
+        } catch (IOException e) {
+            LOG.debug("the reader of {} has gone", request.path(), e);
         }
     }
 }

@@ -5,7 +5,10 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.PlainHttp;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
 import java.net.ConnectException;
 import java.net.http.HttpClient;
 import java.net.http.HttpConnectTimeoutException;
@@ -13,6 +16,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
@@ -30,6 +34,7 @@ public final class LeaderForwarding {
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(7);
     private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(85);
     private static final int ATTEMPTS = 2;
+    private static final int BUFFERED_BYTES = 1 << 20;
 
     private final String self;
     private final Function<Boolean, Optional<String>> leaderHttpAddress;
@@ -67,12 +72,13 @@ public final class LeaderForwarding {
                 throw last;
             }
             try {
-                HttpResponse<byte[]> answer = send(leader.get(), request, read);
+                HttpResponse<InputStream> answer = send(leader.get(), request, read);
                 if (answer.statusCode() != 503 || attempt == ATTEMPTS - 1) {
                     give(request, answer);
                     return;
                 }
                 // It no longer leads, or not yet: nothing was done.
+                answer.body().close();
             } catch (IOException e) {
                 if (!read && !neverSent(e)) {
                     throw new MirachException(
@@ -92,7 +98,7 @@ public final class LeaderForwarding {
         throw last;
     }
 
-    private HttpResponse<byte[]> send(String leader, Context request, boolean read)
+    private HttpResponse<InputStream> send(String leader, Context request, boolean read)
             throws IOException {
         String query = request.queryString() == null ? "" : "?" + request.queryString();
         byte[] body = request.bodyAsBytes();
@@ -114,19 +120,23 @@ public final class LeaderForwarding {
             onward.header("Content-Type", "application/json");
         }
         try {
-            return http.send(onward.build(), HttpResponse.BodyHandlers.ofByteArray());
+            return http.send(onward.build(), HttpResponse.BodyHandlers.ofInputStream());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new MirachException(ErrorCode.SHUTTING_DOWN, "this node is stopping", e);
         }
     }
 
-    private static void give(Context request, HttpResponse<byte[]> answer) {
+    private static void give(Context request, HttpResponse<InputStream> answer) throws IOException {
+        // A short answer comes whole, or counts as none. A long list is passed on as it comes.
+        byte[] begin = answer.body().readNBytes(BUFFERED_BYTES);
         request.status(answer.statusCode());
         answer.headers().firstValue("Content-Type").ifPresent(request::contentType);
-        answer.headers().firstValue("ETag").ifPresent(tag -> request.header("ETag", tag));
-        if (answer.body().length > 0) {
-            request.result(answer.body());
+        for (String name : List.of("ETag", Paging.HEADER)) {
+            answer.headers().firstValue(name).ifPresent(value -> request.header(name, value));
+        }
+        if (begin.length > 0) {
+            request.result(new SequenceInputStream(new ByteArrayInputStream(begin), answer.body()));
         }
     }
 

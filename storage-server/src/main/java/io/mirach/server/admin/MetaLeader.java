@@ -67,7 +67,12 @@ final class MetaLeader {
         return meta.leader().flatMap(image::nodeOfDataDir).map(StorageNode::name);
     }
 
-    /** The map as this node knows it, whether it leads or not. */
+    /** Nodes and groups as this node knows them, whether it leads or not. */
+    ClusterImage topology() {
+        return map.topology();
+    }
+
+    /** The map with all changes that this leader has made. */
     ClusterImage image() {
         return map.image();
     }

@@ -24,7 +24,7 @@ final class ProjectAdmin {
     }
 
     private static ProjectView view(ClusterImage image, String name) {
-        return new ProjectView(name, image.project(name).quota(), Project.useOf(image, name));
+        return new ProjectView(name, image.project(name).quota(), image.volumes().useOf(name));
     }
 
     ProjectView set(String name, Project.QuotaChange change) {

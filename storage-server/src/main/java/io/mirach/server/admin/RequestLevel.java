@@ -1,6 +1,7 @@
 package io.mirach.server.admin;
 
 import io.javalin.http.Context;
+import io.mirach.model.ClusterLevel;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.cluster.MetaGroup;
@@ -11,8 +12,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Headers and parameters of level 1. A leader of level 0 would ignore them, and delete the wrong
- * volume, say. So they are refused below that level, and never passed on.
+ * Headers and parameters of later levels. A leader of level 0 would ignore them, and delete the
+ * wrong volume, say. So they are refused below that level, and never passed on.
  */
 final class RequestLevel {
     static final List<String> HEADERS = List.of(IfMatch.HEADER, IdempotencyKey.HEADER);
@@ -42,6 +43,11 @@ final class RequestLevel {
                         .findFirst();
         if (newer.isPresent() && level.getAsInt() < 1) {
             throw MetaGroup.levelTooLow(1, newer.get());
+        }
+        // An older node that passes a page on drops its link, and the list would seem to end there.
+        if (Paging.PARAMETERS.stream().anyMatch(name -> request.queryParam(name) != null)
+                && level.getAsInt() < ClusterLevel.MAP_IN_PARTS) {
+            throw MetaGroup.levelTooLow(ClusterLevel.MAP_IN_PARTS, "a list in pages");
         }
     }
 }

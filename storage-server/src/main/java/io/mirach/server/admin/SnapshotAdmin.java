@@ -26,7 +26,6 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -57,18 +56,22 @@ final class SnapshotAdmin {
         this.clock = clock;
     }
 
-    List<SnapshotView> all() {
+    Stream<SnapshotView> all(Paging paging) {
         ClusterImage image = leader.readyImage();
-        return image.volumes().values().stream()
-                .filter(Volume::exists)
-                .sorted(Comparator.comparing(Volume::name))
-                .flatMap(volume -> views(image, volume))
-                .toList();
+        return page(
+                paging,
+                paging.volumes(image)
+                        .filter(Volume::exists)
+                        .flatMap(volume -> views(image, volume)));
     }
 
-    List<SnapshotView> of(NamedVolume named) {
+    List<SnapshotView> of(NamedVolume named, Paging paging) {
         ClusterImage image = leader.readyImage();
-        return views(image, named.in(image)).toList();
+        return page(paging, views(image, named.in(image))).toList();
+    }
+
+    private static Stream<SnapshotView> page(Paging paging, Stream<SnapshotView> all) {
+        return paging.of(all, view -> new Paging.Cursor(view.volume(), view.id()));
     }
 
     SnapshotView one(SnapshotName name, IfMatch guard) {
@@ -297,7 +300,8 @@ final class SnapshotAdmin {
     }
 
     private static Stream<Volume> unsealed(ClusterImage image, long set) {
-        return image.volumes().values().stream()
+        return image.volumes()
+                .beingSealed()
                 .filter(
                         volume ->
                                 ofSet(volume, set)

@@ -24,7 +24,9 @@ final class SnapshotRoutes {
     private SnapshotRoutes() {}
 
     static void add(LeaderRoutes routes) {
-        routes.get(Routes.SNAPSHOTS, (admin, request) -> admin.snapshotAdmin().all());
+        routes.get(
+                Routes.SNAPSHOTS,
+                (admin, request) -> admin.snapshotAdmin().all(new Paging(request)));
         routes.post(
                 Routes.SNAPSHOTS,
                 (admin, request) -> {
@@ -33,7 +35,8 @@ final class SnapshotRoutes {
                 });
         routes.get(
                 Routes.VOLUME_SNAPSHOTS,
-                (admin, request) -> admin.snapshotAdmin().of(NamedVolume.of(request)));
+                (admin, request) ->
+                        admin.snapshotAdmin().of(NamedVolume.of(request), new Paging(request)));
         routes.get(
                 Routes.SNAPSHOT,
                 (admin, request) ->

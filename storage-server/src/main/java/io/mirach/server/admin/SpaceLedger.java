@@ -8,9 +8,7 @@ import io.mirach.model.VolumeId;
 import io.mirach.server.cluster.NodeHeartbeat.DirUsage;
 import io.mirach.server.cluster.StoredBytes;
 import io.mirach.server.store.StoredShares;
-import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +17,14 @@ import java.util.Map;
 final class SpaceLedger {
     private SpaceLedger() {}
 
-    static SpaceView of(ClusterImage image, StoredBytes counted, Collection<DirUsage> dirs) {
+    /**
+     * @param shown the volumes to list; the sums are of all
+     */
+    static SpaceView of(
+            ClusterImage image,
+            List<Volume> shown,
+            StoredBytes counted,
+            Collection<DirUsage> dirs) {
         Map<VolumeId, StoredShares> shares = new HashMap<>();
         long blockBytes = 0;
         for (StoredBytes.OfGroup group : counted.groups()) {
@@ -32,15 +37,22 @@ final class SpaceLedger {
                     image.placementGroups().get(group.group()).replicaSet().replicas().size();
             blockBytes += groupBytes * replicas;
         }
-        List<SpaceView.OfVolume> volumes = new ArrayList<>();
-        image.volumes().values().stream()
-                .filter(volume -> volume.state() != Volume.State.DELETING)
-                .sorted(Comparator.comparing(Volume::name))
-                .forEach(
-                        volume -> {
-                            StoredShares own = shares.remove(volume.id());
-                            volumes.add(view(volume, own == null ? StoredShares.NONE : own));
-                        });
+        List<SpaceView.OfVolume> volumes =
+                shown.stream()
+                        .map(
+                                volume ->
+                                        view(
+                                                volume,
+                                                shares.getOrDefault(
+                                                        volume.id(), StoredShares.NONE)))
+                        .toList();
+        shares.keySet()
+                .removeIf(
+                        id ->
+                                image.volumes()
+                                        .find(id)
+                                        .filter(volume -> volume.state() != Volume.State.DELETING)
+                                        .isPresent());
         long removing = shares.values().stream().mapToLong(StoredShares::totalBytes).sum();
         long used = dirs.stream().mapToLong(DirUsage::usedBytes).sum();
         long logs = dirs.stream().mapToLong(dir -> dir.logBytes().orElse(0)).sum();

@@ -8,6 +8,7 @@ import io.mirach.admin.UpgradeView;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Replica;
 import io.mirach.model.StorageNode;
+import io.mirach.model.Volume;
 import io.mirach.server.cluster.HeartbeatReply;
 import io.mirach.server.cluster.NodeHeartbeat;
 import io.mirach.server.cluster.NodeObservations;
@@ -21,6 +22,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * The admin API's part about the state of the whole cluster. Everything but {@link #cluster} is for
@@ -57,12 +59,13 @@ final class StatusAdmin {
 
     /** The cluster as this node knows it. */
     ClusterView cluster() {
-        ClusterImage image = leader.image();
+        ClusterImage image = leader.topology();
+        Map<String, Integer> replicas = image.replicasByNode();
         Map<String, Long> seen = lastAnswer.get().map(HeartbeatReply::lastSeenMs).orElse(Map.of());
         List<NodeSummary> nodes =
                 image.nodes().values().stream()
                         .sorted(Comparator.comparing(StorageNode::name))
-                        .map(node -> summary(image, node, seen.get(node.name())))
+                        .map(node -> summary(replicas, node, seen.get(node.name())))
                         .toList();
         return new ClusterView(
                 Optional.of(image.clusterId()),
@@ -73,9 +76,9 @@ final class StatusAdmin {
                 nodes);
     }
 
-    private NodeSummary summary(ClusterImage image, StorageNode node, Long lastSeenMs) {
+    private NodeSummary summary(Map<String, Integer> replicas, StorageNode node, Long lastSeenMs) {
         return ClusterReports.summary(
-                image,
+                replicas,
                 node,
                 lastSeenMs != null && lastSeenMs <= NodeObservations.NODE_DOWN_MS,
                 lastSeenMs == null ? OptionalLong.empty() : OptionalLong.of(lastSeenMs),
@@ -115,7 +118,7 @@ final class StatusAdmin {
         return upgrade.view();
     }
 
-    SpaceView space() throws InterruptedException {
+    SpaceView space(Paging paging) throws InterruptedException {
         leader.awaitObserved();
         ClusterImage image = leader.readyImage();
         List<NodeHeartbeat.DirUsage> dirs =
@@ -123,10 +126,20 @@ final class StatusAdmin {
                         .flatMap(node -> observations.of(node).stream())
                         .flatMap(heartbeat -> heartbeat.dirs().stream())
                         .toList();
+        List<Volume> page =
+                paging.of(
+                                paging.volumes(image)
+                                        .filter(volume -> volume.state() != Volume.State.DELETING),
+                                Paging.Cursor::of)
+                        .toList();
         return SpaceLedger.of(
                 image,
+                page,
                 MetaLeader.join(
-                        survey.ask(image, image.placementGroups().keySet()),
+                        survey.ask(
+                                image,
+                                image.placementGroups().keySet(),
+                                page.stream().map(Volume::id).collect(Collectors.toSet())),
                         MetaLeader.SURVEY_TIMEOUT_MS),
                 dirs);
     }

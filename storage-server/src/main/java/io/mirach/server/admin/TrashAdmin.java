@@ -13,10 +13,12 @@ import io.mirach.protocol.MirachException;
 import io.mirach.server.metadata.VolumeCommand;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The admin API's part about the trash, on the meta leader. Blocks. Thread-safe. */
 final class TrashAdmin {
@@ -29,16 +31,29 @@ final class TrashAdmin {
     }
 
     /** What was thrown away last comes last. */
-    List<TrashedView> all() {
+    List<TrashedView> all(Paging paging) {
         ClusterImage image = leader.readyImage();
-        List<Volume> volumes = in(image);
+        List<Volume> volumes =
+                paging.of(
+                                in(image).stream(),
+                                volume ->
+                                        new Paging.Cursor(
+                                                String.format(
+                                                        Locale.ROOT,
+                                                        "%015d",
+                                                        trashed(volume).atMs()),
+                                                volume.id().value()))
+                        .toList();
         Map<VolumeId, Long> stored = volumeAdmin.stored(image, volumes);
         return volumes.stream().map(volume -> view(volume, stored.get(volume.id()))).toList();
     }
 
     private static List<Volume> in(ClusterImage image) {
-        return image.volumes().values().stream()
-                .filter(volume -> volume.state() != Volume.State.DELETING)
+        return among(image.volumes().values().stream());
+    }
+
+    private static List<Volume> among(Stream<Volume> volumes) {
+        return volumes.filter(volume -> volume.state() != Volume.State.DELETING)
                 .filter(volume -> volume.lifecycle().trashed().isPresent())
                 .sorted(
                         Comparator.comparing((Volume volume) -> trashed(volume).atMs())
@@ -98,8 +113,7 @@ final class TrashAdmin {
     private Volume find(NamedVolume wanted, Optional<Long> id) {
         String name = wanted.name();
         List<Volume> named =
-                in(leader.readyImage()).stream()
-                        .filter(volume -> volume.name().equals(name))
+                among(leader.readyImage().volumes().named(name)).stream()
                         .filter(volume -> id.isEmpty() || id.get() == volume.id().value())
                         .toList();
         if (named.isEmpty()) {

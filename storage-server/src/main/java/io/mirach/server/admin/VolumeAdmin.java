@@ -46,11 +46,13 @@ final class VolumeAdmin {
         this.clock = clock;
     }
 
-    List<VolumeView> all() {
+    List<VolumeView> all(Paging paging) {
         ClusterImage image = leader.readyImage();
         List<Volume> volumes =
-                image.volumes().values().stream()
-                        .filter(volume -> volume.lifecycle().trashed().isEmpty())
+                paging.of(
+                                paging.volumes(image)
+                                        .filter(volume -> volume.lifecycle().trashed().isEmpty()),
+                                Paging.Cursor::of)
                         .toList();
         return leader.reports(image).volumes(volumes, stored(image, volumes));
     }

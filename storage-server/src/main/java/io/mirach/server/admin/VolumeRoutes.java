@@ -10,6 +10,7 @@ import io.javalin.http.Context;
 import io.mirach.admin.CreateVolumeRequest;
 import io.mirach.admin.DetachRequest;
 import io.mirach.admin.ExportRequest;
+import io.mirach.admin.ProjectView;
 import io.mirach.admin.RenameRequest;
 import io.mirach.admin.ResizeRequest;
 import io.mirach.admin.RestoreRequest;
@@ -32,7 +33,8 @@ final class VolumeRoutes {
     }
 
     private static void volumes(LeaderRoutes routes) {
-        routes.get(Routes.VOLUMES, (admin, request) -> admin.volumeAdmin().all());
+        routes.get(
+                Routes.VOLUMES, (admin, request) -> admin.volumeAdmin().all(new Paging(request)));
         routes.get(
                 Routes.VOLUME,
                 (admin, request) -> admin.volumeAdmin().one(NamedVolume.of(request)));
@@ -86,7 +88,12 @@ final class VolumeRoutes {
     private static void access(LeaderRoutes routes) {
         routes.get(
                 Routes.ATTACHMENTS,
-                (admin, request) -> admin.statusAdmin().reports().attachments());
+                (admin, request) ->
+                        new Paging(request)
+                                .of(
+                                        admin.statusAdmin().reports().attachments().stream(),
+                                        view -> new Paging.Cursor(view.volume(), view.epoch()))
+                                .toList());
         routes.post(
                 Routes.VOLUME_EXPORT,
                 (admin, request) ->
@@ -113,7 +120,10 @@ final class VolumeRoutes {
     }
 
     private static void projects(LeaderRoutes routes) {
-        routes.get(Routes.PROJECTS, (admin, request) -> admin.projectAdmin().all());
+        routes.get(
+                Routes.PROJECTS,
+                (admin, request) ->
+                        Paging.byName(request, admin.projectAdmin().all(), ProjectView::name));
         routes.post(
                 Routes.PROJECT,
                 (admin, request) ->
@@ -127,7 +137,7 @@ final class VolumeRoutes {
     }
 
     private static void trash(LeaderRoutes routes) {
-        routes.get(Routes.TRASH, (admin, request) -> admin.trashAdmin().all());
+        routes.get(Routes.TRASH, (admin, request) -> admin.trashAdmin().all(new Paging(request)));
         routes.post(
                 Routes.TRASH_RESTORE,
                 (admin, request) ->

@@ -1,6 +1,7 @@
 package io.mirach.server.chunk;
 
 import io.mirach.model.LayerId;
+import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.data.WriteIdentity;
 import io.mirach.raft.EntryPlace;
@@ -309,6 +310,11 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
     /** Begins to count what each volume stores here; for any thread. */
     public StoredCount countStored() {
         return new StoredCount(store, tables);
+    }
+
+    /** The same for the total of one volume. */
+    public StoredCount countStored(VolumeId volume) {
+        return new StoredCount(store, tables, volume);
     }
 
     /** The state as it is now, for another replica; for any thread. */

@@ -9,6 +9,7 @@ import io.mirach.server.store.format.LayerRecord;
 import io.mirach.server.store.read.LayerTree;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -46,6 +47,35 @@ public final class StoredCount {
         this.store = store;
         this.tables = tables;
         this.left = tables.volumes().iterator();
+    }
+
+    /**
+     * Of one volume alone. Its readers may be any number of clones, so nobody is named as a reader.
+     */
+    StoredCount(ChunkStore store, GroupTables tables, VolumeId volume) {
+        this.store = store;
+        this.tables = tables;
+        this.left = Collections.emptyIterator();
+        tables.volume(volume)
+                .ifPresent(
+                        state -> {
+                            shares.put(volume, StoredShares.NONE);
+                            List<LayerTree.Layer> own =
+                                    state.layers()
+                                            .all()
+                                            .map(
+                                                    layer ->
+                                                            new LayerTree.Layer(
+                                                                    layer.layer(),
+                                                                    OptionalInt.empty(),
+                                                                    LayerTree.NOBODY))
+                                            .toList();
+                            own.forEach(layer -> owners.put(layer.layer(), volume));
+                            families.add(
+                                    new Family(
+                                            new LayerTree(own, readers::join),
+                                            state.volume().blocksPerExtent()));
+                        });
     }
 
     /** Finds the families whose bottom layers are this volume's. */

@@ -1,5 +1,6 @@
 package io.mirach.server.cluster;
 
+import io.mirach.model.AccessTable;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Epoch;
@@ -38,6 +39,7 @@ public final class AttachmentTerms {
     private final Map<Long, Long> migratingSinceNanos = new HashMap<>();
     private long grantedAllAtNanos;
     private long tickedAtNanos;
+    private AccessTable observed = AccessTable.EMPTY;
 
     public AttachmentTerms(Duration term, LongSupplier nanoTime) {
         this.termNanos = term.toNanos();
@@ -52,6 +54,7 @@ public final class AttachmentTerms {
     /** This node has begun to lead the meta group. */
     public final synchronized void begin() {
         long now = nanoTime.getAsLong();
+        observed = AccessTable.EMPTY;
         renewedAtNanos.clear();
         migratingSinceNanos.clear();
         grantedAllAtNanos = now;
@@ -68,6 +71,10 @@ public final class AttachmentTerms {
             grantedAllAtNanos = now;
         }
         tickedAtNanos = now;
+        if (image.access().equals(observed)) {
+            return;
+        }
+        observed = image.access();
         Set<Epoch> held = new HashSet<>();
         Set<Long> migrations = new HashSet<>();
         for (VolumeAccess access : image.access().values()) {

@@ -3,44 +3,45 @@ package io.mirach.server.cluster;
 import io.mirach.model.ClusterImage;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
-import io.mirach.protocol.cluster.ClusterDelta;
 import io.mirach.protocol.cluster.GetMap;
 import io.mirach.protocol.cluster.MapUpdate;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The newest cluster map that this node knows, and everyone who waits for a newer one. Thread-safe;
- * never blocks. Listeners and those who wait are served on the map thread.
+ * The newest cluster map that this node knows, and everyone who waits for a newer one. A node
+ * outside of the meta group may follow only the {@link #topology}. That is kept apart from the
+ * {@link #image}, so that nobody takes a volume for deleted. Thread-safe; never blocks. Listeners
+ * and those who wait are served on the map thread.
  */
 public final class ClusterMap {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterMap.class);
-    // Older ones are answered with the whole map. They share what did not change.
-    private static final int IMAGES_KEPT = 64;
+
     private static final int MAX_WAITERS = 16_384;
-    private static final int MAX_WAIT_MS = 60_000;
 
     private record Waiter(Predicate<ClusterImage> holds, CompletableFuture<ClusterImage> future) {}
 
     private final ScheduledExecutorService thread;
+    private final MapFeed feed;
     private volatile ClusterImage image;
+    private volatile ClusterImage topology;
     // Confined to the map thread: what listeners have been told of.
     private ClusterImage served;
+    private ClusterImage servedTopology;
+    private final List<Consumer<ClusterImage>> topologyListeners = new ArrayList<>();
 
     // Guarded by this.
-    private final Deque<ClusterImage> recent = new ArrayDeque<>();
+
     private final List<Waiter> waiters = new ArrayList<>();
     private final List<Consumer<ClusterImage>> listeners = new ArrayList<>();
 
@@ -52,10 +53,22 @@ public final class ClusterMap {
         this.image = known;
         this.served = known;
         this.thread = thread;
-        recent.add(known);
+        this.topology = known;
+        this.servedTopology = known;
+        this.feed = new MapFeed(known, thread);
     }
 
-    /** The newest map. */
+    /** The newest map of nodes and groups. Its volumes say nothing. */
+    public ClusterImage topology() {
+        return topology;
+    }
+
+    /** Whether {@link #image} is as new as the topology. */
+    public synchronized boolean isWhole() {
+        return image.version() == topology.version();
+    }
+
+    /** The newest whole map. Old, unless this {@link #isWhole}. */
     public ClusterImage image() {
         return image;
     }
@@ -66,20 +79,58 @@ public final class ClusterMap {
             return;
         }
         image = newer;
-        recent.addLast(newer);
-        if (recent.size() > IMAGES_KEPT) {
-            recent.removeFirst();
+        publishTopology(newer);
+        execute(() -> serve(newer));
+    }
+
+    /** Takes the topology of a map, if it is newer than what is known. */
+    public synchronized void publishTopology(ClusterImage newer) {
+        if (newer.version() > topology.version()) {
+            topology = newer;
+            execute(
+                    () -> {
+                        servedTopology = newer;
+                        topologyListeners.forEach(listener -> tell(listener, newer));
+                    });
         }
+    }
+
+    /** Under the lock, so that the map thread meets the versions in order. */
+    private void execute(Runnable task) {
         try {
-            // Under the lock, so that the map thread meets the versions in order.
-            thread.execute(() -> serve(newer));
+            thread.execute(task);
         } catch (RejectedExecutionException closing) {
-            LOG.debug("map version {} comes at the end", newer.version());
+            LOG.debug("a map comes at the end");
         }
+    }
+
+    /**
+     * Calls {@code listener} with the current {@link #topology} and each newer version, on the map
+     * thread.
+     */
+    public void onTopologyVersion(Consumer<ClusterImage> listener) {
+        thread.execute(
+                () -> {
+                    topologyListeners.add(listener);
+                    tell(listener, servedTopology);
+                });
+    }
+
+    /** The same, but only when nodes or groups have changed. */
+    public void onTopology(Consumer<ClusterImage> listener) {
+        AtomicReference<ClusterImage> last = new AtomicReference<>();
+        onTopologyVersion(
+                newer -> {
+                    ClusterImage older = last.getAndSet(newer);
+                    if (older == null || !newer.hasTopologyOf(older)) {
+                        listener.accept(newer);
+                    }
+                });
     }
 
     private void serve(ClusterImage newer) {
         served = newer;
+        feed.publish(newer);
         List<Waiter> satisfied = new ArrayList<>();
         List<Consumer<ClusterImage>> told;
         ClusterImage current;
@@ -166,36 +217,23 @@ public final class ClusterMap {
         waiters.removeIf(waiter -> waiter.future() == future);
     }
 
-    /** Answers a long poll: with what is newer, or after the wait with nothing. */
+    /** Answers a long poll, on the map thread. NOT_READY unless this {@link #isWhole}. */
     public CompletableFuture<MapUpdate> poll(GetMap request) {
-        long known = request.knownVersion();
-        if (image.version() > known || request.waitMs() <= 0) {
-            return CompletableFuture.completedFuture(updateFrom(known));
+        if (!isWhole()) {
+            return CompletableFuture.failedFuture(notWhole());
         }
-        return await(newer -> newer.version() > known, Math.min(request.waitMs(), MAX_WAIT_MS))
-                .handle(
-                        (newer, failure) -> {
-                            if (failure instanceof MirachException e
-                                    && e.code() == ErrorCode.BACK_PRESSURED) {
-                                throw e;
-                            }
-                            return updateFrom(known);
-                        });
+        CompletableFuture<MapUpdate> answer = new CompletableFuture<>();
+        try {
+            thread.execute(() -> feed.poll(request, answer));
+        } catch (RejectedExecutionException closing) {
+            answer.completeExceptionally(
+                    new MirachException(ErrorCode.SHUTTING_DOWN, "this node is stopping"));
+        }
+        return answer;
     }
 
-    private synchronized MapUpdate updateFrom(long known) {
-        ClusterImage current = image;
-        if (current.version() <= known || current.version() == 0) {
-            return new MapUpdate(current.version(), Optional.empty(), Optional.empty());
-        }
-        for (ClusterImage base : recent) {
-            if (base.version() == known && known > 0) {
-                return new MapUpdate(
-                        current.version(),
-                        Optional.empty(),
-                        Optional.of(ClusterDelta.between(base, current)));
-            }
-        }
-        return new MapUpdate(current.version(), Optional.of(current), Optional.empty());
+    static MirachException notWhole() {
+        return new MirachException(
+                ErrorCode.NOT_READY, "this node does not have the whole cluster map");
     }
 }

@@ -3,6 +3,7 @@ package io.mirach.server.cluster;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Epoch;
 import io.mirach.model.Gateway;
 import io.mirach.model.StorageNode;
@@ -48,14 +49,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers the native requests about the cluster as a whole. Any node gives its map; all else is the
- * meta leader's. Thread-safe; never blocks.
+ * Answers the native requests about the cluster as a whole. Any node that has the whole map tells
+ * of it; all else is the meta leader's. Thread-safe; never blocks.
  */
 public final class ClusterService {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterService.class);
     // Below what clients wait for an attachment, so that they learn the reason.
     private static final long SETTLE_TIMEOUT_MS = 55_000;
     private static final int MAX_NAME_CHARS = 255;
+    // Each node is told of all others each second. So often at most is that table made.
+    private static final int SEEN_PER_SECOND = 10;
 
     /** Longer than any migration should take. */
     public static final long MAX_MIGRATION_WINDOW_MS = 3_600_000;
@@ -67,6 +70,9 @@ public final class ClusterService {
     private final AttachmentTerms terms;
     private final Clock clock;
     private final Upgrade upgrade;
+    // Guarded by this.
+    private Map<String, Long> seenMs = Map.of();
+    private int seenToldTimes;
 
     public ClusterService(
             StorageNode self,
@@ -92,6 +98,9 @@ public final class ClusterService {
     public Map<Opcode, RequestHandler> handlers() {
         Map<Opcode, RequestHandler> handlers = new EnumMap<>(Opcode.class);
         handlers.put(Opcode.GET_MAP, on(GetMap.class, this::getMap));
+        handlers.put(
+                Opcode.GET_HEADS,
+                on(VolumeHeads.Query.class, query -> VolumeHeads.answer(map, query)));
         handlers.put(Opcode.ATTACH, on(AttachRequest.class, this::attach));
         handlers.put(Opcode.DETACH, on(DetachRequest.class, this::detach));
         handlers.put(Opcode.RENEW_ATTACHMENTS, on(RenewAttachments.class, this::renew));
@@ -320,15 +329,19 @@ public final class ClusterService {
 
     private CompletableFuture<HeartbeatReply> heartbeat(NodeHeartbeat heartbeat) {
         requireLeader();
-        observations.heard(heartbeat);
+        Optional<NodeHeartbeat> whole =
+                heartbeat.completedBy(observations.of(heartbeat.node().name()));
+        whole.ifPresent(observations::heard);
+        // An older release that leads next would take a short heartbeat for a node without
+        // replicas.
+        Optional<Long> stamp =
+                whole.flatMap(NodeHeartbeat::stamp)
+                        .filter(any -> meta.state().level().inForce() >= ClusterLevel.MAP_IN_PARTS);
         upgrade.tend();
         ClusterImage image = map.image();
         changed(image, heartbeat.node(), this::mayMove)
                 .ifPresent(change -> update(image.nodes().get(heartbeat.node().name()), change));
-        Map<String, Long> lastSeenMs = new HashMap<>();
-        for (String node : image.nodes().keySet()) {
-            observations.lastSeenMs(node).ifPresent(ms -> lastSeenMs.put(node, ms));
-        }
+        Map<String, Long> lastSeenMs = lastSeenMs(image);
         // Nodes serve by the version that it says: one that leads no more must not say an old one.
         return meta.ready()
                 .thenApply(
@@ -338,7 +351,20 @@ public final class ClusterService {
                                         self.httpAddress(),
                                         map.image().version(),
                                         lastSeenMs,
-                                        OptionalInt.of(meta.state().level().required())));
+                                        OptionalInt.of(meta.state().level().required()),
+                                        stamp));
+    }
+
+    private synchronized Map<String, Long> lastSeenMs(ClusterImage image) {
+        if (++seenToldTimes > image.nodes().size() / SEEN_PER_SECOND) {
+            Map<String, Long> seen = new HashMap<>();
+            for (String node : image.nodes().keySet()) {
+                observations.lastSeenMs(node).ifPresent(ms -> seen.put(node, ms));
+            }
+            seenMs = Map.copyOf(seen);
+            seenToldTimes = 0;
+        }
+        return seenMs;
     }
 
     /**

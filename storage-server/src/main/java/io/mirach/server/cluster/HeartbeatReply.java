@@ -2,6 +2,7 @@ package io.mirach.server.cluster;
 
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
@@ -11,13 +12,15 @@ import java.util.OptionalInt;
  * @param leaderHttpAddress where it serves the admin API
  * @param lastSeenMs by node name: milliseconds since its last heartbeat
  * @param requiredLevel what nodes must note in their data dirs; empty for 0
+ * @param stamp of the reports that the leader has, and that the next heartbeat may leave out
  */
 public record HeartbeatReply(
         String leader,
         String leaderHttpAddress,
         long mapVersion,
         Map<String, Long> lastSeenMs,
-        OptionalInt requiredLevel) {
+        OptionalInt requiredLevel,
+        Optional<Long> stamp) {
     public HeartbeatReply {
         Objects.requireNonNull(leader, "leader");
         Objects.requireNonNull(leaderHttpAddress, "leaderHttpAddress");

@@ -3,16 +3,15 @@ package io.mirach.server.cluster;
 import io.mirach.client.MapPoll;
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.StorageNode;
-import io.mirach.protocol.cluster.MapUpdate;
+import io.mirach.protocol.cluster.MapScope;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,27 +24,35 @@ public final class MapFollowing {
     private static final Duration POLL = Duration.ofSeconds(10);
     private static final long PAUSE_MS = 500;
 
+    /** What a node has to ask others for. */
+    public enum Need {
+        /** It has a replica of the meta group. */
+        NOTHING,
+        /** Gateways of older releases may ask it for the map. */
+        WHOLE_MAP,
+        TOPOLOGY,
+        /** It serves nothing until it knows that its topology is the current one. */
+        TOPOLOGY_AT_ONCE
+    }
+
     private final ClusterMap map;
-    private final MapPoll nodes;
-    private final ScheduledExecutorService thread;
-    private final BooleanSupplier hasReplica;
     private final NodeAddresses addresses;
+    private final NodeConnections connections;
+    private final ScheduledExecutorService thread;
+    private final Supplier<Need> need;
     private int turn;
 
-    /**
-     * @param hasReplica whether this node has a replica of the meta group, and so the map by itself
-     */
     public MapFollowing(
             ClusterMap map,
             NodeAddresses addresses,
             NodeConnections connections,
             ScheduledExecutorService mapThread,
-            BooleanSupplier hasReplica) {
+            Supplier<Need> need) {
         this.map = map;
         this.addresses = addresses;
-        this.nodes = new MapPoll(connections, mapThread);
+        this.connections = connections;
         this.thread = mapThread;
-        this.hasReplica = hasReplica;
+        this.need = need;
     }
 
     /** Ends with the map thread. */
@@ -54,30 +61,38 @@ public final class MapFollowing {
     }
 
     private void poll() {
-        List<String> members = metaAddresses(addresses.image());
-        if (hasReplica.getAsBoolean() || members.isEmpty()) {
+        List<String> members = addresses.image().metaAddresses();
+        Need now = need.get();
+        if (now == Need.NOTHING || members.isEmpty()) {
             again(PAUSE_MS);
             return;
         }
-        nodes.ask(members.get(turn++ % members.size()), Optional.of(map.image()), POLL)
-                .whenComplete((update, failure) -> execute(() -> polled(update, failure)));
+        ClusterImage before = map.topology();
+        MapPoll member =
+                MapPoll.at(members.get(Math.floorMod(turn++, members.size())), connections, thread);
+        ask(member, now)
+                .whenComplete(
+                        (done, failure) -> {
+                            if (failure != null) {
+                                LOG.debug("no cluster map", failure);
+                            }
+                            // A member that answers at once with nothing new must not make this
+                            // spin.
+                            again(map.topology().version() > before.version() ? 0 : PAUSE_MS);
+                        });
     }
 
-    private void polled(MapUpdate update, Throwable failure) {
-        if (failure != null) {
-            LOG.debug("no cluster map", failure);
-            again(PAUSE_MS);
-            return;
+    private CompletableFuture<Void> ask(MapPoll member, Need now) {
+        if (now == Need.WHOLE_MAP) {
+            return member.whole(map.image(), POLL).thenAccept(map::publish);
         }
-        try {
-            Optional<ClusterImage> newer = nodes.next(Optional.of(map.image()), update);
-            newer.ifPresent(map::publish);
-            // A member that answers at once with nothing new must not make this spin.
-            again(newer.isPresent() || nodes.isAskingForAll() ? 0 : PAUSE_MS);
-        } catch (RuntimeException e) {
-            LOG.warn("unusable cluster map: {}", e.getMessage());
-            again(PAUSE_MS);
-        }
+        MapPoll.Known known = new MapPoll.Known(map.topology().topology(), MapScope.TOPOLOGY);
+        return member.part(
+                        Optional.of(known),
+                        MapScope.TOPOLOGY,
+                        now == Need.TOPOLOGY ? POLL : Duration.ofMillis(100))
+                .thenAccept(
+                        answer -> answer.map(MapPoll.Known::image).ifPresent(map::publishTopology));
     }
 
     private void again(long delayMs) {
@@ -86,22 +101,5 @@ public final class MapFollowing {
         } catch (RejectedExecutionException closing) {
             LOG.debug("map following ends");
         }
-    }
-
-    private void execute(Runnable task) {
-        try {
-            thread.execute(task);
-        } catch (RejectedExecutionException closing) {
-            LOG.debug("map following ends");
-        }
-    }
-
-    private static List<String> metaAddresses(ClusterImage image) {
-        return image.metaReplicas().replicas().stream()
-                .map(replica -> image.nodes().get(replica.node()))
-                .filter(node -> node != null)
-                .sorted(Comparator.comparing(StorageNode::name))
-                .map(StorageNode::nativeAddress)
-                .toList();
     }
 }

@@ -36,7 +36,15 @@ public final class NodeAddresses {
         Map<String, Told> known = told;
         Located located = last;
         if (located.map() != current || located.told() != known) {
-            located = new Located(current, known, located(current, known));
+            boolean asBefore =
+                    located.told() == known && located.map().nodes().equals(current.nodes());
+            located =
+                    new Located(
+                            current,
+                            known,
+                            asBefore
+                                    ? current.withNodes(located.image().nodes())
+                                    : located(current, known));
             last = located;
         }
         return located.image();
@@ -63,18 +71,6 @@ public final class NodeAddresses {
                 (name, one) ->
                         nodes.computeIfPresent(
                                 name, (n, node) -> node.equals(one.known()) ? one.now() : node));
-        return nodes.equals(image.nodes())
-                ? image
-                : new ClusterImage(
-                        image.version(),
-                        image.clusterId(),
-                        image.metaGroupId(),
-                        image.metaReplicas(),
-                        nodes,
-                        image.placementGroups(),
-                        image.volumes(),
-                        image.access(),
-                        image.gateways(),
-                        image.projects());
+        return nodes.equals(image.nodes()) ? image : image.withNodes(nodes);
     }
 }

@@ -13,13 +13,15 @@ import java.util.UUID;
  * What a node tells the meta leader every second. Answered with {@link HeartbeatReply}.
  *
  * @param levels empty from releases of level 0
+ * @param reports empty from releases below level 2
  */
 public record NodeHeartbeat(
         StorageNode node,
         List<DirUsage> dirs,
         List<ReplicaReport> replicas,
         List<Backfill> backfills,
-        Optional<Levels> levels) {
+        Optional<Levels> levels,
+        Optional<Reports> reports) {
     public NodeHeartbeat {
         Objects.requireNonNull(node, "node");
         dirs = List.copyOf(dirs);
@@ -34,7 +36,32 @@ public record NodeHeartbeat(
             List<DirUsage> dirs,
             List<ReplicaReport> replicas,
             List<Backfill> backfills) {
-        this(node, dirs, replicas, backfills, Optional.empty());
+        this(node, dirs, replicas, backfills, Optional.empty(), Optional.empty());
+    }
+
+    /**
+     * Replicas are most of a heartbeat. They are left out while they stay as the leader knows them.
+     *
+     * @param stamp names what the node says of its replicas
+     */
+    public record Reports(long stamp, boolean leftOut) {}
+
+    /**
+     * With the replicas that were left out; empty if they are not those of the heartbeat before.
+     */
+    Optional<NodeHeartbeat> completedBy(Optional<NodeHeartbeat> before) {
+        if (reports.filter(Reports::leftOut).isEmpty()) {
+            return Optional.of(this);
+        }
+        return before.filter(last -> last.stamp().equals(stamp()))
+                .map(
+                        last ->
+                                new NodeHeartbeat(
+                                        node, dirs, last.replicas, backfills, levels, reports));
+    }
+
+    Optional<Long> stamp() {
+        return reports.map(Reports::stamp);
     }
 
     /**

@@ -2,7 +2,6 @@ package io.mirach.server.cluster;
 
 import io.mirach.model.ClusterImage;
 import io.mirach.model.DataDir;
-import io.mirach.model.Migration;
 import io.mirach.model.NodeDuty;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
@@ -26,8 +25,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /**
  * What the meta leader hears of nodes and gateways: soft state, gathered anew by each leader.
@@ -67,6 +64,7 @@ public final class NodeObservations {
     private final Map<ClusterSight.Held, String> suspects = new HashMap<>();
     private final Map<ClusterSight.Held, Long> madeAnew = new HashMap<>();
     private final Map<UUID, Long> configurations = new HashMap<>();
+    private final HeardReplicas replicas = new HeardReplicas();
     private final SlowDisks slowDisks = new SlowDisks();
     // By data dirs with their addresses: two processes may say to be the same node.
     private final Map<List<DataDir>, Long> heardAt = new HashMap<>();
@@ -81,6 +79,7 @@ public final class NodeObservations {
     /** This node has begun to lead the meta group: what was heard before is of no use. */
     public synchronized void begin() {
         nodes.clear();
+        replicas.clear();
         gateways.clear();
         leaders.clear();
         lastLedNanos.clear();
@@ -118,6 +117,7 @@ public final class NodeObservations {
         long now = nanoTime.getAsLong();
         nodes.put(heartbeat.node().name(), new Heard(heartbeat, now));
         heardAt.put(heartbeat.node().dataDirs(), now);
+        replicas.heard(heartbeat.node().name(), heartbeat.replicas());
         slowDisks.heard(heartbeat.dirs(), now);
         notifyAll();
         for (NodeHeartbeat.ReplicaReport report : heartbeat.replicas()) {
@@ -276,16 +276,16 @@ public final class NodeObservations {
     }
 
     /** See {@link #replica}. */
-    public Optional<NodeHeartbeat.ReplicaReport> report(Replica replica, UUID raftGroupId) {
-        if (!isUp(replica.node())) {
-            return Optional.empty();
+    public synchronized Optional<NodeHeartbeat.ReplicaReport> report(
+            Replica replica, UUID raftGroupId) {
+        for (HeardReplicas.Heard heard : replicas.of(raftGroupId)) {
+            if (heard.node().equals(replica.node())
+                    && heard.report().dataDir().equals(replica.dataDir())
+                    && isUp(heard.node())) {
+                return Optional.of(withSuspicion(heard.report()));
+            }
         }
-        return of(replica.node()).stream()
-                .flatMap(heartbeat -> heartbeat.replicas().stream())
-                .filter(report -> report.dataDir().equals(replica.dataDir()))
-                .filter(report -> report.status().groupId().equals(raftGroupId))
-                .findFirst()
-                .map(this::withSuspicion);
+        return Optional.empty();
     }
 
     /**
@@ -296,19 +296,12 @@ public final class NodeObservations {
         return leading(raftGroupId).map(NodeHeartbeat.ReplicaReport::status);
     }
 
-    private Optional<NodeHeartbeat.ReplicaReport> leading(UUID raftGroupId) {
-        return live().flatMap(heartbeat -> heartbeat.replicas().stream())
-                .filter(report -> report.status().groupId().equals(raftGroupId))
+    private synchronized Optional<NodeHeartbeat.ReplicaReport> leading(UUID raftGroupId) {
+        return replicas.of(raftGroupId).stream()
+                .filter(heard -> isUp(heard.node()))
+                .map(HeardReplicas.Heard::report)
                 .filter(report -> report.status().role() == ReplicaStatus.Role.LEADER)
                 .max(Comparator.comparingLong(report -> report.status().term()));
-    }
-
-    private synchronized Stream<NodeHeartbeat> live() {
-        return nodes.values().stream()
-                .filter(heard -> ageMs(heard.atNanos()) <= NODE_DOWN_MS)
-                .map(Heard::heartbeat)
-                .toList()
-                .stream();
     }
 
     /**
@@ -318,8 +311,7 @@ public final class NodeObservations {
      *     likes
      * @param nowMs wall clock
      */
-    public ClusterSight sight(
-            ClusterImage image, long replaceAfterMs, long nowMs, Predicate<Migration> isOver) {
+    public ClusterSight sight(ClusterImage image, long replaceAfterMs, long nowMs) {
         Map<PlacementGroupId, LeaderView> views = new HashMap<>();
         for (PlacementGroup group : image.placementGroups().values()) {
             view(image, group.raftGroupId(), group.replicaSet())
@@ -375,8 +367,7 @@ public final class NodeObservations {
                 held,
                 rooms,
                 slowDisks(),
-                nowMs,
-                isOver);
+                nowMs);
     }
 
     /** For how long a node has not been heard: not longer than this node has listened. */

@@ -7,7 +7,6 @@ import io.mirach.server.placement.Step;
 import io.mirach.server.placement.VolumeStep;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -44,9 +43,8 @@ public final class SealTerms {
         long now = nanoTime.getAsLong();
         List<Step> steps = new ArrayList<>();
         Set<Long> current = new HashSet<>();
-        image.volumes().values().stream()
-                .filter(volume -> volume.sealing().isPresent())
-                .sorted(Comparator.comparing(Volume::id))
+        image.volumes()
+                .beingSealed()
                 .forEach(
                         volume -> {
                             Sealing sealing = volume.sealing().get();

@@ -38,7 +38,11 @@ final class SlowDisks {
                         disks.computeIfAbsent(dir.dataDir(), id -> new Disk()).syncMs =
                                 dir.syncMs());
         for (NodeHeartbeat.DirUsage dir : dirs) {
-            judge(disks.get(dir.dataDir()), othersMs(dir.dataDir()), nowNanos);
+            // The median takes a look at all disks, and a quick one needs none.
+            judge(
+                    disks.get(dir.dataDir()),
+                    dir.syncMs() < SLOW_MS ? 0 : othersMs(dir.dataDir()),
+                    nowNanos);
         }
     }
 

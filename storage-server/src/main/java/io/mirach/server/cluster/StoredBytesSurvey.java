@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -56,20 +57,49 @@ public final class StoredBytesSurvey {
             ClusterImage image, Collection<Volume> volumes) {
         Set<PlacementGroupId> groups = new HashSet<>();
         volumes.forEach(volume -> groups.addAll(volume.slots()));
-        return ask(image, groups).thenApply(answer -> sums(volumes, answer));
+        Set<VolumeId> ids = volumes.stream().map(Volume::id).collect(Collectors.toSet());
+        return ask(
+                        image,
+                        new StoredBytes.Query(
+                                List.copyOf(groups),
+                                Optional.of(ids),
+                                Optional.of(Set.of()),
+                                Optional.empty()))
+                .thenApply(answer -> sums(volumes, answer));
     }
 
     /** Completes, never with a failure, with what those groups store that could be counted. */
     public CompletableFuture<StoredBytes> ask(
             ClusterImage image, Collection<PlacementGroupId> groups) {
+        return ask(image, groups, Set.of());
+    }
+
+    /** The same, and of some volumes what each snapshot stores. */
+    public CompletableFuture<StoredBytes> ask(
+            ClusterImage image, Collection<PlacementGroupId> groups, Set<VolumeId> snapshotsOf) {
+        return ask(
+                image,
+                new StoredBytes.Query(
+                        List.copyOf(groups),
+                        Optional.empty(),
+                        Optional.of(snapshotsOf),
+                        Optional.empty()));
+    }
+
+    private CompletableFuture<StoredBytes> ask(ClusterImage image, StoredBytes.Query query) {
         Map<String, List<PlacementGroupId>> byNode = new TreeMap<>();
-        for (PlacementGroupId group : groups) {
+        for (PlacementGroupId group : query.groups()) {
             Optional.ofNullable(image.placementGroups().get(group))
                     .flatMap(this::counter)
                     .ifPresent(n -> byNode.computeIfAbsent(n, k -> new ArrayList<>()).add(group));
         }
         List<CompletableFuture<Optional<StoredBytes>>> answers = new ArrayList<>();
-        byNode.forEach((node, asked) -> answers.add(ask(image.nodes().get(node), asked)));
+        byNode.forEach(
+                (node, asked) ->
+                        answers.add(
+                                askNode(
+                                        image.nodes().get(node),
+                                        query.page(asked, new VolumeId(1)))));
         return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
                 .thenApply(
                         done ->
@@ -95,14 +125,25 @@ public final class StoredBytesSurvey {
         return any;
     }
 
-    private CompletableFuture<Optional<StoredBytes>> ask(
-            StorageNode node, List<PlacementGroupId> groups) {
+    private CompletableFuture<StoredBytes> pages(StorageNode node, StoredBytes.Query query) {
         return channel.request(
                         node.nativeAddress(),
                         Opcode.STORED_BYTES,
-                        JsonBody.encode(new StoredBytes.Query(groups), ByteBufAllocator.DEFAULT),
+                        JsonBody.encode(query, ByteBufAllocator.DEFAULT),
                         TIMEOUT)
-                .thenApply(body -> Optional.of(JsonBody.decode(body, StoredBytes.class)))
+                .thenApply(body -> JsonBody.decode(body, StoredBytes.class))
+                .thenCompose(
+                        page ->
+                                page.next().isEmpty()
+                                        ? CompletableFuture.completedFuture(page)
+                                        : pages(node, query.page(query.groups(), page.next().get()))
+                                                .thenApply(page::followedBy));
+    }
+
+    private CompletableFuture<Optional<StoredBytes>> askNode(
+            StorageNode node, StoredBytes.Query query) {
+        return pages(node, query)
+                .thenApply(Optional::of)
                 .exceptionally(
                         failure -> {
                             LOG.debug("{} does not say what it stores", node.name(), failure);

@@ -15,8 +15,6 @@ import io.mirach.server.store.copy.StatePage;
 import io.mirach.server.store.failure.StoreException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
-import io.netty.buffer.ByteBufUtil;
-import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -49,7 +47,7 @@ public final class Backfills implements AutoCloseable {
     private static final long CHECKPOINT_BYTES = 256L << 20;
     private static final long SPACE_CHECK_MS = 1_000;
     private static final long END_SECONDS = 10;
-    private static final int MAX_MAP_BYTES = 1 << 30;
+
     // A replica that nobody has called behind for so long has caught up otherwise.
     private static final long UNNEEDED_NANOS = TimeUnit.MINUTES.toNanos(10);
     private static final long SWEEP_SECONDS = 60;
@@ -245,28 +243,26 @@ public final class Backfills implements AutoCloseable {
         /** Brings the cluster map here, as a whole. */
         void bringUp(MetadataStateMachine meta) throws InterruptedException {
             open(-1);
-            ByteArrayOutputStream all = new ByteArrayOutputStream();
+            MetaStateCopy.Decoder copy = new MetaStateCopy.Decoder();
+            long bytes = 0;
             byte[] from = new byte[0];
             do {
                 StatePage page = BackfillMessages.decode(await(page(from)));
                 try {
-                    all.writeBytes(ByteBufUtil.getBytes(page.entries()));
-                    if (all.size() > MAX_MAP_BYTES) {
-                        throw new MirachException(
-                                ErrorCode.FRAME_TOO_LARGE, "its state is larger than any can be");
-                    }
+                    bytes += page.entries().readableBytes();
+                    copy.add(page.entries());
                     from = page.next();
                 } finally {
                     page.entries().release();
                 }
             } while (from.length > 0);
             end();
-            meta.offer(MetaStateCopy.decode(source.position(), all.toByteArray()));
+            meta.offer(copy.end(source.position()));
             LOG.info(
                     "the meta group in data dir {} is whole as of entry {}: {} KiB",
                     job.target.dataDir(),
                     source.position().index(),
-                    all.size() >> 10);
+                    bytes >> 10);
         }
 
         void open(long since) throws InterruptedException {

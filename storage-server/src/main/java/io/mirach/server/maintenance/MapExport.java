@@ -1,19 +1,26 @@
 package io.mirach.server.maintenance;
 
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
 import io.mirach.raft.LogPosition;
 import io.mirach.server.metadata.MetaStateCopy;
 import io.mirach.server.store.copy.StatePage;
 import io.netty.buffer.ByteBufAllocator;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 
-/** The meta group's state as pages: pieces of its bytes. The key to go on with is the offset. */
+/**
+ * The meta group's state as pages: pieces of its bytes. They are read once, in order; the key to go
+ * on with is the offset.
+ */
 final class MapExport implements BackfillSource.Export {
     private final LogPosition position;
-    private final byte[] bytes;
+    private final MetaStateCopy.Encoder encoder;
+    private long offset;
 
     MapExport(MetaStateCopy copy) {
         this.position = copy.position();
-        this.bytes = copy.encode();
+        this.encoder = new MetaStateCopy.Encoder(copy);
     }
 
     @Override
@@ -28,14 +35,19 @@ final class MapExport implements BackfillSource.Export {
 
     @Override
     public StatePage read(byte[] from, long since, int maxBytes, ByteBufAllocator allocator) {
-        int offset = from.length == 0 ? 0 : ByteBuffer.wrap(from).getInt();
-        int end = Math.min(bytes.length, offset + maxBytes);
-        byte[] next =
-                end == bytes.length
-                        ? new byte[0]
-                        : ByteBuffer.allocate(Integer.BYTES).putInt(end).array();
+        if (!Arrays.equals(from, key())) {
+            throw new MirachException(
+                    ErrorCode.CONFLICT, "the pages of the cluster map are read in their order");
+        }
+        byte[] piece = encoder.next(maxBytes);
+        offset += piece.length;
         return new StatePage(
-                next, allocator.directBuffer(end - offset).writeBytes(bytes, offset, end - offset));
+                encoder.hasNext() ? key() : new byte[0],
+                allocator.directBuffer(piece.length).writeBytes(piece));
+    }
+
+    private byte[] key() {
+        return offset == 0 ? new byte[0] : ByteBuffer.allocate(Long.BYTES).putLong(offset).array();
     }
 
     @Override

@@ -11,24 +11,31 @@ import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Project;
 import io.mirach.model.ReplicaSet;
+import io.mirach.model.Snapshot;
 import io.mirach.model.StorageNode;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeTable;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.cluster.ClusterDelta;
+import io.mirach.protocol.cluster.VolumeDelta;
 import io.mirach.raft.NewerFormatException;
 import io.mirach.server.store.MetaStore;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
-import java.util.function.BiConsumer;
-import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * The replicated state as keys and values, one record per node, group, volume and so on, so that a
@@ -39,6 +46,7 @@ import java.util.function.Consumer;
  * node/NAME  group/ID  volume/ID  access/VOLUME-ID  gateway/NAME
  * level                from the first raise on
  * receipt/KEY          from level 1 on
+ * snapshot/VOLUME-ID/ID from level 2 on; below it, they are a part of their volume
  * </pre>
  *
  * Values are JSON.
@@ -86,13 +94,99 @@ final class MetaRecords {
         if (!from.receipts().equals(to.receipts())) {
             addReceipts(from.receipts(), to.receipts(), puts, deletes);
         }
-        to.image()
-                .ifPresent(
-                        image -> {
-                            ClusterImage base = from.image().orElseGet(() -> emptyLike(image));
-                            add(ClusterDelta.between(base, image), puts, deletes);
-                        });
+        if (to.image().isPresent()) {
+            ClusterImage image = to.image().get();
+            ClusterImage base = from.image().orElseGet(() -> emptyLike(image));
+            add(ClusterDelta.between(base, image), puts, deletes);
+            // The raise rewrites all volumes.
+            boolean raised = splitsVolumes(to) && !splitsVolumes(from);
+            Set<VolumeId> changed = new HashSet<>(image.volumes().changedSince(base.volumes()));
+            changed.addAll(raised ? image.volumes().keySet() : Set.of());
+            for (VolumeId id : changed) {
+                addVolume(
+                        to,
+                        id,
+                        base.volumes().find(id).filter(old -> splitsVolumes(from)),
+                        new Changes(puts, deletes));
+            }
+        }
         return new Changes(puts, deletes);
+    }
+
+    /**
+     * All records of a state. They are made volume by volume: together they may be larger than the
+     * heap.
+     */
+    static Iterator<Map.Entry<String, byte[]>> all(MetaState state) {
+        Stream<Supplier<Changes>> volumes =
+                volumesOf(state).keySet().stream()
+                        .map(
+                                id ->
+                                        () -> {
+                                            Changes changes =
+                                                    new Changes(new HashMap<>(), new ArrayList<>());
+                                            addVolume(state, id, Optional.empty(), changes);
+                                            return changes;
+                                        });
+        return Stream.concat(Stream.<Supplier<Changes>>of(() -> besideVolumes(state)), volumes)
+                .flatMap(part -> part.get().puts().entrySet().stream())
+                .iterator();
+    }
+
+    /** How many {@link #all} has. */
+    static int count(MetaState state) {
+        return besideVolumes(state).puts().size()
+                + volumesOf(state).values().stream()
+                        .mapToInt(
+                                volume ->
+                                        1 + (splitsVolumes(state) ? volume.snapshots().size() : 0))
+                        .sum();
+    }
+
+    private static Changes besideVolumes(MetaState state) {
+        return between(
+                MetaState.EMPTY,
+                state.image()
+                        .map(image -> state.with(image.with(VolumeTable.EMPTY), state.counters()))
+                        .orElse(state));
+    }
+
+    private static VolumeTable volumesOf(MetaState state) {
+        return state.image().map(ClusterImage::volumes).orElse(VolumeTable.EMPTY);
+    }
+
+    private static boolean splitsVolumes(MetaState state) {
+        return state.level().inForce() >= ClusterLevel.MAP_IN_PARTS;
+    }
+
+    /**
+     * @param split the volume as it is stored, if its snapshots are records of their own
+     */
+    private static void addVolume(
+            MetaState to, VolumeId id, Optional<Volume> split, Changes changes) {
+        String key = "volume/" + id.value();
+        String snapshots = "snapshot/" + id.value() + "/";
+        Volume volume = volumesOf(to).get(id);
+        if (volume == null) {
+            changes.deletes().add(key);
+            split.ifPresent(
+                    old ->
+                            old.snapshots()
+                                    .forEach(
+                                            snapshot ->
+                                                    changes.deletes()
+                                                            .add(snapshots + snapshot.id())));
+        } else if (splitsVolumes(to)) {
+            VolumeDelta delta = VolumeDelta.between(split, volume);
+            changes.puts().put(key, json(volume.withSnapshots(List.of())));
+            delta.snapshots()
+                    .forEach(
+                            snapshot ->
+                                    changes.puts().put(snapshots + snapshot.id(), json(snapshot)));
+            delta.removed().forEach(snapshot -> changes.deletes().add(snapshots + snapshot));
+        } else {
+            changes.puts().put(key, json(volume));
+        }
     }
 
     private static void addReceipts(
@@ -116,8 +210,7 @@ final class MetaRecords {
         delta.removedNodes().forEach(n -> deletes.add("node/" + n));
         delta.placementGroups().forEach(g -> puts.put("group/" + g.id().value(), json(g)));
         delta.removedPlacementGroups().forEach(g -> deletes.add("group/" + g.value()));
-        delta.volumes().forEach(v -> puts.put("volume/" + v.id().value(), json(v)));
-        delta.removedVolumes().forEach(v -> deletes.add("volume/" + v.value()));
+
         delta.access().forEach(a -> puts.put("access/" + a.volume().value(), json(a)));
         delta.removedAccess().forEach(a -> deletes.add("access/" + a.value()));
         delta.gateways().forEach(g -> puts.put("gateway/" + g.name(), json(g)));
@@ -141,86 +234,109 @@ final class MetaRecords {
 
     /** Reads what is stored; IllegalStateException if this build cannot read it. */
     static MetaState load(MetaStore store) {
-        return read(store::scanAll);
+        Loader loader = new Loader();
+        store.scanAll(loader::add);
+        return loader.state();
     }
 
-    /** The same, of records that are elsewhere. */
-    static MetaState load(Map<String, byte[]> records) {
-        return read(records::forEach);
-    }
+    /**
+     * Makes a state of records that come in any order. Fails as {@link #load} does. Confined to one
+     * thread.
+     */
+    static final class Loader {
+        private final Map<String, byte[]> heads = new HashMap<>();
+        private final Map<String, StorageNode> nodes = new HashMap<>();
+        private final Map<PlacementGroupId, PlacementGroup> groups = new HashMap<>();
+        private final Map<VolumeId, Volume> volumes = new HashMap<>();
+        private final Map<VolumeId, List<Snapshot>> snapshots = new HashMap<>();
+        private final Map<VolumeId, VolumeAccess> access = new HashMap<>();
+        private final Map<String, Gateway> gateways = new HashMap<>();
+        private final Map<String, Project> projects = new HashMap<>();
+        private final Map<String, Receipt> receipts = new HashMap<>();
 
-    private static MetaState read(Consumer<BiConsumer<String, byte[]>> records) {
-        Map<String, byte[]> heads = new HashMap<>();
-        Map<String, StorageNode> nodes = new HashMap<>();
-        Map<PlacementGroupId, PlacementGroup> groups = new HashMap<>();
-        Map<VolumeId, Volume> volumes = new HashMap<>();
-        Map<VolumeId, VolumeAccess> access = new HashMap<>();
-        Map<String, Gateway> gateways = new HashMap<>();
-        Map<String, Project> projects = new HashMap<>();
-        Map<String, Receipt> receipts = new HashMap<>();
-        records.accept(
-                (key, value) -> {
-                    switch (key.replaceFirst("/.*", "")) {
-                        case STATE, LEVEL -> heads.put(key, value);
-                        case RECEIPT ->
-                                receipts.put(
-                                        key.substring(RECEIPT.length() + 1),
-                                        read(value, Receipt.class));
-                        case "node" -> {
-                            StorageNode node = read(value, StorageNode.class);
-                            nodes.put(node.name(), node);
-                        }
-                        case "group" -> {
-                            PlacementGroup group = read(value, PlacementGroup.class);
-                            groups.put(group.id(), group);
-                        }
-                        case "volume" -> {
-                            Volume volume = read(value, Volume.class);
-                            volumes.put(volume.id(), volume);
-                        }
-                        case "access" -> {
-                            VolumeAccess one = read(value, VolumeAccess.class);
-                            access.put(one.volume(), one);
-                        }
-                        case "gateway" -> {
-                            Gateway gateway = read(value, Gateway.class);
-                            gateways.put(gateway.name(), gateway);
-                        }
-                        case "project" -> {
-                            Project project = read(value, Project.class);
-                            projects.put(project.name(), project);
-                        }
-                        default ->
-                                throw new NewerFormatException(
-                                        "the meta store holds a record '"
-                                                + key
-                                                + "' that this build does not know");
-                    }
-                });
-        if (heads.isEmpty()) {
-            return MetaState.EMPTY;
+        void add(String key, byte[] value) {
+            String[] parts = key.split("/", 3);
+            switch (parts[0]) {
+                case STATE, LEVEL -> heads.put(key, value);
+                case RECEIPT ->
+                        receipts.put(
+                                key.substring(RECEIPT.length() + 1), read(value, Receipt.class));
+                case "node" -> {
+                    StorageNode node = read(value, StorageNode.class);
+                    nodes.put(node.name(), node);
+                }
+                case "group" -> {
+                    PlacementGroup group = read(value, PlacementGroup.class);
+                    groups.put(group.id(), group);
+                }
+                case "volume" -> {
+                    Volume volume = read(value, Volume.class);
+                    volumes.put(volume.id(), volume);
+                }
+                case "snapshot" ->
+                        snapshots
+                                .computeIfAbsent(
+                                        new VolumeId(Long.parseLong(parts[1])),
+                                        id -> new ArrayList<>())
+                                .add(read(value, Snapshot.class));
+                case "access" -> {
+                    VolumeAccess one = read(value, VolumeAccess.class);
+                    access.put(one.volume(), one);
+                }
+                case "gateway" -> {
+                    Gateway gateway = read(value, Gateway.class);
+                    gateways.put(gateway.name(), gateway);
+                }
+                case "project" -> {
+                    Project project = read(value, Project.class);
+                    projects.put(project.name(), project);
+                }
+                default ->
+                        throw new NewerFormatException(
+                                "the meta store holds a record '"
+                                        + key
+                                        + "' that this build does not know");
+            }
         }
-        Head head = readHead(heads.get(STATE));
-        Optional<ClusterImage> image =
-                head.clusterId()
-                        .map(
-                                clusterId ->
-                                        new ClusterImage(
-                                                head.version(),
-                                                clusterId,
-                                                head.metaGroupId().orElseThrow(),
-                                                head.metaReplicas().orElseThrow(),
-                                                nodes,
-                                                groups,
-                                                volumes,
-                                                access,
-                                                gateways,
-                                                projects));
-        ClusterLevel level =
-                heads.containsKey(LEVEL)
-                        ? read(heads.get(LEVEL), ClusterLevel.class)
-                        : ClusterLevel.FIRST;
-        return new MetaState(image, head.counters(), level, Collections.unmodifiableMap(receipts));
+
+        MetaState state() {
+            if (heads.isEmpty()) {
+                return MetaState.EMPTY;
+            }
+            Head head = readHead(heads.get(STATE));
+            snapshots.forEach(
+                    (id, own) -> {
+                        if (!volumes.containsKey(id)) {
+                            throw new IllegalStateException(
+                                    "the meta store holds snapshots of "
+                                            + id
+                                            + ", and not the volume");
+                        }
+                        own.sort(Comparator.comparingLong(Snapshot::id));
+                        volumes.put(id, volumes.get(id).withSnapshots(own));
+                    });
+            Optional<ClusterImage> image =
+                    head.clusterId()
+                            .map(
+                                    clusterId ->
+                                            new ClusterImage(
+                                                            head.version(),
+                                                            clusterId,
+                                                            head.metaGroupId().orElseThrow(),
+                                                            head.metaReplicas().orElseThrow(),
+                                                            nodes,
+                                                            groups,
+                                                            volumes,
+                                                            access,
+                                                            gateways)
+                                                    .withProjects(projects));
+            ClusterLevel level =
+                    heads.containsKey(LEVEL)
+                            ? read(heads.get(LEVEL), ClusterLevel.class)
+                            : ClusterLevel.FIRST;
+            return new MetaState(
+                    image, head.counters(), level, Collections.unmodifiableMap(receipts));
+        }
     }
 
     private static Head readHead(byte[] value) {

@@ -2,12 +2,10 @@ package io.mirach.server.metadata;
 
 import io.mirach.raft.LogPosition;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
+import java.util.Iterator;
 import java.util.Map;
-import java.util.Objects;
-import java.util.TreeMap;
 
 /**
  * The meta group's whole state on its way to a replica that the log cannot help: its records as
@@ -21,56 +19,102 @@ import java.util.TreeMap;
  *
  * @param position the entry that it is as of
  */
-public record MetaStateCopy(LogPosition position, Map<String, byte[]> records) {
+public record MetaStateCopy(LogPosition position, MetaState state) {
     private static final int FORMAT = 1;
+    private static final int MAX_FIELD_BYTES = 16 << 20;
 
-    public MetaStateCopy {
-        Objects.requireNonNull(position, "position");
-        records = Map.copyOf(records);
-    }
+    /** Writes a copy piece by piece. Confined to one thread at a time. */
+    public static final class Encoder {
+        private final Iterator<Map.Entry<String, byte[]>> records;
+        private final ByteBuf pending = Unpooled.buffer();
 
-    /** All of it, in the order of the keys. */
-    public byte[] encode() {
-        ByteBuf out = Unpooled.buffer();
-        out.writeByte(FORMAT).writeInt(records.size());
-        new TreeMap<>(records)
-                .forEach(
-                        (key, value) -> {
-                            byte[] name = key.getBytes(StandardCharsets.UTF_8);
-                            out.writeInt(name.length).writeBytes(name);
-                            out.writeInt(value.length).writeBytes(value);
-                        });
-        return ByteBufUtil.getBytes(out);
+        public Encoder(MetaStateCopy copy) {
+            records = MetaRecords.all(copy.state());
+            pending.writeByte(FORMAT).writeInt(MetaRecords.count(copy.state()));
+        }
+
+        public boolean hasNext() {
+            return pending.isReadable() || records.hasNext();
+        }
+
+        public byte[] next(int maxBytes) {
+            while (pending.readableBytes() < maxBytes && records.hasNext()) {
+                Map.Entry<String, byte[]> record = records.next();
+                byte[] key = record.getKey().getBytes(StandardCharsets.UTF_8);
+                pending.writeInt(key.length)
+                        .writeBytes(key)
+                        .writeInt(record.getValue().length)
+                        .writeBytes(record.getValue());
+            }
+            byte[] piece = new byte[Math.min(maxBytes, pending.readableBytes())];
+            pending.readBytes(piece).discardReadBytes();
+            return piece;
+        }
     }
 
     /**
-     * Fails with IllegalStateException if it is no such copy, or one that this build cannot read.
+     * Reads a copy piece by piece. Fails with IllegalStateException if it is none, or one that this
+     * build cannot read. Confined to one thread.
      */
-    public static MetaStateCopy decode(LogPosition position, byte[] bytes) {
-        ByteBuf in = Unpooled.wrappedBuffer(bytes);
-        try {
-            int format = in.readUnsignedByte();
-            if (format != FORMAT) {
-                throw new IllegalStateException(
-                        "a copy of the cluster map of format "
-                                + format
-                                + "; this build reads "
-                                + FORMAT);
+    public static final class Decoder {
+        private final MetaRecords.Loader loader = new MetaRecords.Loader();
+        private final ByteBuf pending = Unpooled.buffer();
+        private boolean begun;
+        private int recordsLeft;
+
+        /** Borrows the piece. */
+        public void add(ByteBuf piece) {
+            pending.writeBytes(piece, piece.readerIndex(), piece.readableBytes());
+            if (!begun && pending.isReadable(1 + Integer.BYTES)) {
+                int format = pending.readUnsignedByte();
+                if (format != FORMAT) {
+                    throw new IllegalStateException(
+                            "a copy of the cluster map of format "
+                                    + format
+                                    + "; this build reads "
+                                    + FORMAT);
+                }
+                recordsLeft = pending.readInt();
+                begun = true;
             }
-            Map<String, byte[]> records = new TreeMap<>();
-            for (int left = in.readInt(); left > 0; left--) {
-                String key = in.readCharSequence(in.readInt(), StandardCharsets.UTF_8).toString();
-                int valueBytes = in.readInt();
-                byte[] value = new byte[Objects.checkIndex(valueBytes, in.readableBytes() + 1)];
-                in.readBytes(value);
-                records.put(key, value);
+            for (;
+                    recordsLeft > 0
+                            && endOfField(endOfField(pending.readerIndex()))
+                                    <= pending.writerIndex();
+                    recordsLeft--) {
+                loader.add(new String(field(), StandardCharsets.UTF_8), field());
             }
-            if (in.isReadable()) {
+            if (begun && recordsLeft <= 0 && pending.isReadable()) {
                 throw new IllegalStateException("a copy of the cluster map has more than it says");
             }
-            return new MetaStateCopy(position, records);
-        } catch (IndexOutOfBoundsException | IllegalArgumentException e) {
-            throw new IllegalStateException("a copy of the cluster map is cut short", e);
+            pending.discardReadBytes();
+        }
+
+        /** Beyond what has come, unless the field has come whole. */
+        private int endOfField(int index) {
+            long lengthBytes =
+                    index + Integer.BYTES <= pending.writerIndex()
+                            ? pending.getUnsignedInt(index)
+                            : 0;
+            if (lengthBytes > MAX_FIELD_BYTES) {
+                throw new IllegalStateException(
+                        "a copy of the cluster map has a record of " + lengthBytes + " bytes");
+            }
+            return index + Integer.BYTES + (int) lengthBytes;
+        }
+
+        private byte[] field() {
+            byte[] bytes = new byte[pending.readInt()];
+            pending.readBytes(bytes);
+            return bytes;
+        }
+
+        /** After the last piece. */
+        public MetaStateCopy end(LogPosition position) {
+            if (!begun || recordsLeft != 0) {
+                throw new IllegalStateException("a copy of the cluster map is cut short");
+            }
+            return new MetaStateCopy(position, loader.state());
         }
     }
 }

@@ -66,16 +66,12 @@ public final class MetadataStateMachine implements ReplicatedStateMachine<MetaRe
     /** All that is applied, for another replica. Any thread. */
     public MetaStateCopy export() {
         Applied now = applied;
-        return new MetaStateCopy(
-                now.position(), MetaRecords.between(MetaState.EMPTY, now.state()).puts());
+        return new MetaStateCopy(now.position(), now.state());
     }
 
-    /**
-     * Has {@link #install} go on from another replica's state. Any thread. Fails with
-     * IllegalStateException if this build cannot read it.
-     */
+    /** Has {@link #install} go on from another replica's state. Any thread. */
     public void offer(MetaStateCopy copy) {
-        MetaRecords.load(copy.records());
+
         imported = Optional.of(copy);
     }
 
@@ -93,9 +89,9 @@ public final class MetadataStateMachine implements ReplicatedStateMachine<MetaRe
     public void install() {
         MetaStateCopy copy =
                 imported.orElseThrow(() -> new IllegalStateException("nothing was imported"));
-        MetaState next = MetaRecords.load(copy.records());
+        MetaState next = copy.state();
         long known = state().version();
-        store.replace(copy.records(), copy.position());
+        store.replace(MetaRecords.all(next), copy.position());
         applied = new Applied(next, copy.position());
         listener.reached(next);
         imported = Optional.empty();

@@ -86,13 +86,16 @@ final class ProjectChanges {
         ClusterImage from = before.image().orElseThrow();
         ClusterImage to = made.next().image().orElseThrow();
         List<Project> projects =
-                to.projects().values().stream()
+                to.volumes().changedSince(from.volumes()).stream()
+                        .flatMap(id -> to.volumes().find(id).stream())
+                        .map(volume -> to.project(volume.project()))
+                        .distinct()
                         .filter(project -> !project.quota().equals(Project.Quota.NONE))
                         .sorted(Comparator.comparing(Project::name))
                         .toList();
         for (Project project : projects) {
-            Project.Use had = Project.useOf(from, project.name());
-            Project.Use has = Project.useOf(to, project.name());
+            Project.Use had = from.volumes().useOf(project.name());
+            Project.Use has = to.volumes().useOf(project.name());
             Project.Quota quota = project.quota();
             Optional<MetaTransition> refusal =
                     refusal(before, project, "bytes", had.bytes(), has.bytes(), quota.maxBytes())

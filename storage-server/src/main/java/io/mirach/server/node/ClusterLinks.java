@@ -28,7 +28,7 @@ record ClusterLinks(
      * @param loops must outlive the links
      */
     static ClusterLinks open(UUID clusterId, StorageNode self, ClusterMap map, EventLoops loops) {
-        NodeAddresses addresses = new NodeAddresses(map::image);
+        NodeAddresses addresses = new NodeAddresses(map::topology);
         addresses.told(self);
         NodeConnections connections = connect(clusterId, self, loops);
         ClusterRouting routing =

@@ -3,6 +3,7 @@ package io.mirach.server.node;
 import io.mirach.admin.ClusterView;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.StorageNode;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
@@ -86,10 +87,7 @@ public final class ClusterMember implements AutoCloseable {
         metrics.showMemory(memory::usedBytes);
         EventLoops loops = EventLoops.start("mirach-io", config.eventLoops());
         opened.push(loops::close);
-        MapCache cache = new MapCache(identity.firstDir(), threads.node);
-        ClusterMap map =
-                new ClusterMap(
-                        cache.read(clusterId).orElseGet(identity::bootstrapImage), threads.map);
+        ClusterMap map = MapCache.open(identity, threads);
         this.links = ClusterLinks.open(clusterId, self, map, loops);
         opened.push(links::close);
 
@@ -102,7 +100,7 @@ public final class ClusterMember implements AutoCloseable {
 
         DiskUsage usage = new DiskUsage(identity.dirs(), hosted::room, hosted::syncTime);
         this.heartbeats =
-                new Heartbeats(identity, hosted, usage, replicas.backfills(), meta, map::image);
+                new Heartbeats(identity, hosted, usage, replicas.backfills(), meta, map::topology);
         this.admin = metaServices.admin(heartbeats::lastAnswer);
         this.forwarding =
                 new LeaderForwarding(
@@ -116,12 +114,12 @@ public final class ClusterMember implements AutoCloseable {
                 () ->
                         new ReplicaMetrics.Observed(
                                 hosted.reports(),
-                                map.image(),
+                                map.topology(),
                                 heartbeats.usage(),
                                 replicas.backfills().progress()));
         followAddresses(config);
-        map.onImage(cache::keep);
-        map.onImage(hosted::serve);
+
+        map.onTopologyVersion(hosted::serve);
         map.onImage(image -> metaServices.reconciler().wake());
     }
 
@@ -152,8 +150,18 @@ public final class ClusterMember implements AutoCloseable {
                         links.addresses(),
                         links.connections(),
                         threads.map,
-                        () -> hosted.metaLog().isPresent())
+                        this::needOfMap)
                 .start();
+    }
+
+    private MapFollowing.Need needOfMap() {
+        if (hosted.metaLog().isPresent()) {
+            return MapFollowing.Need.NOTHING;
+        }
+        if (identity.level() < ClusterLevel.MAP_IN_PARTS) {
+            return MapFollowing.Need.WHOLE_MAP;
+        }
+        return hosted.awaitsMap() ? MapFollowing.Need.TOPOLOGY_AT_ONCE : MapFollowing.Need.TOPOLOGY;
     }
 
     private NativeServer startNative(NodeConfig config, EventLoops loops, NodeMetrics metrics)
@@ -181,7 +189,7 @@ public final class ClusterMember implements AutoCloseable {
                         heartbeats::isUnanswered,
                         reach)
                 .start(threads.count);
-        links.map().onImage(image -> reach.run());
+        links.map().onTopology(image -> reach.run());
     }
 
     /** Creates this node's replica of the meta group, if it is to have one. Only while forming. */
@@ -227,8 +235,8 @@ public final class ClusterMember implements AutoCloseable {
         }
     }
 
-    ClusterImage image() {
-        return links.map().image();
+    ClusterImage topology() {
+        return links.map().topology();
     }
 
     ClusterView view() {

@@ -9,6 +9,7 @@ import io.mirach.protocol.Opcode;
 import io.mirach.server.cluster.HeartbeatReply;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.cluster.NodeHeartbeat;
+import io.mirach.server.cluster.ReportedReplicas;
 import io.mirach.server.maintenance.Backfills;
 import io.mirach.server.telemetry.ClusterWatch;
 import java.time.Duration;
@@ -17,6 +18,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -44,6 +46,8 @@ final class Heartbeats {
     private final MetaGroup meta;
     private final Supplier<ClusterImage> map;
     private final ClusterWatch watch = new ClusterWatch(System::nanoTime);
+    private final ReportedReplicas reported =
+            new ReportedReplicas(ThreadLocalRandom.current().nextLong());
     private final AtomicBoolean underWay = new AtomicBoolean();
     private volatile Optional<Answer> lastAnswer = Optional.empty();
     // Confined to the thread that beats.
@@ -145,17 +149,21 @@ final class Heartbeats {
 
     /** Beats now; completes with the leader's answer, which says who leads. */
     private CompletableFuture<HeartbeatReply> beat(Duration deadline) {
+        NodeHeartbeat whole =
+                new NodeHeartbeat(self, usage.latest(), groups.reports(), backfills.progress());
+        watch.replicas(whole.replicas(), map.get());
         NodeHeartbeat heartbeat =
-                new NodeHeartbeat(
-                        self,
-                        usage.latest(),
-                        groups.reports(),
-                        backfills.progress(),
-                        Optional.of(
-                                new NodeHeartbeat.Levels(ClusterLevel.NEWEST, identity.level())));
-        watch.replicas(heartbeat.replicas(), map.get());
-        return meta.call(Opcode.HEARTBEAT, heartbeat, deadline)
-                .thenApply(body -> JsonBody.decode(body, HeartbeatReply.class))
+                reported.shorten(
+                        whole, new NodeHeartbeat.Levels(ClusterLevel.NEWEST, identity.level()));
+        return send(heartbeat, deadline)
+                .thenCompose(
+                        reply ->
+                                reported.answered(heartbeat, reply)
+                                        ? CompletableFuture.completedFuture(reply)
+                                        : send(
+                                                reported.shorten(
+                                                        whole, heartbeat.levels().orElseThrow()),
+                                                deadline))
                 .thenApply(
                         reply -> {
                             lastAnswer = Optional.of(new Answer(reply, System.nanoTime()));
@@ -163,5 +171,10 @@ final class Heartbeats {
                             groups.confirmed(reply.mapVersion());
                             return reply;
                         });
+    }
+
+    private CompletableFuture<HeartbeatReply> send(NodeHeartbeat heartbeat, Duration deadline) {
+        return meta.call(Opcode.HEARTBEAT, heartbeat, deadline)
+                .thenApply(body -> JsonBody.decode(body, HeartbeatReply.class));
     }
 }

@@ -260,8 +260,14 @@ public final class HostedGroups implements AutoCloseable {
 
     /** Offers what the map says of the groups here to block requests, and nothing else. */
     public synchronized void serve(ClusterImage image) {
-        servedByMap.learned(image);
-        serveWhatMayBe();
+        if (servedByMap.learned(image)) {
+            serveWhatMayBe();
+        }
+    }
+
+    /** Whether nothing is served, since the map here may be too old. */
+    synchronized boolean awaitsMap() {
+        return servedByMap.awaitsMap();
     }
 
     /** The meta leader says which map there was, at least, since this process started. */

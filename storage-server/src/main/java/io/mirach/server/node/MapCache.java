@@ -1,7 +1,9 @@
 package io.mirach.server.node;
 
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.protocol.Json;
+import io.mirach.server.cluster.ClusterMap;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,7 +23,7 @@ import org.slf4j.LoggerFactory;
  */
 final class MapCache {
     private static final Logger LOG = LoggerFactory.getLogger(MapCache.class);
-    private static final String FILE = "cluster-map.json";
+
     private static final long WRITE_PAUSE_MS = 500;
 
     private final Path file;
@@ -31,12 +33,46 @@ final class MapCache {
     /**
      * @param thread where the file is written; may block on the disk
      */
-    MapCache(NodeDir dir, ScheduledExecutorService thread) {
-        this.file = dir.path().resolve(FILE);
+    private MapCache(Path file, ScheduledExecutorService thread) {
+        this.file = file;
         this.thread = thread;
     }
 
-    Optional<ClusterImage> read(UUID clusterId) {
+    /** The map that a node begins with. Newer ones are kept from now on. */
+    static ClusterMap open(NodeIdentity identity, MemberThreads threads) {
+        UUID clusterId = identity.membership().orElseThrow().clusterId();
+        // Two names: older releases would take a topology for a map without volumes.
+        MapCache whole =
+                new MapCache(identity.firstDir().path().resolve("cluster-map.json"), threads.node);
+        MapCache topology =
+                new MapCache(identity.firstDir().path().resolve("topology.json"), threads.node);
+        Optional<ClusterImage> kept = topology.read(clusterId);
+        if (kept.isPresent() && identity.level() >= ClusterLevel.MAP_IN_PARTS) {
+            whole.delete();
+        }
+        ClusterMap map =
+                new ClusterMap(
+                        whole.read(clusterId).orElseGet(identity::bootstrapImage), threads.map);
+        kept.ifPresent(map::publishTopology);
+        map.onTopology(image -> topology.keep(image.topology()));
+        map.onImage(
+                image -> {
+                    if (identity.level() < ClusterLevel.MAP_IN_PARTS) {
+                        whole.keep(image);
+                    }
+                });
+        return map;
+    }
+
+    private void delete() {
+        try {
+            Files.deleteIfExists(file);
+        } catch (IOException e) {
+            LOG.warn("cannot delete {}: {}", file, e.toString());
+        }
+    }
+
+    private Optional<ClusterImage> read(UUID clusterId) {
         if (!Files.exists(file)) {
             return Optional.empty();
         }
@@ -51,7 +87,7 @@ final class MapCache {
     }
 
     /** Writes soon; of maps that follow each other quickly only the last. */
-    void keep(ClusterImage image) {
+    private void keep(ClusterImage image) {
         if (image.version() > 0 && unwritten.getAndSet(image) == null) {
             try {
                 thread.schedule(this::write, WRITE_PAUSE_MS, TimeUnit.MILLISECONDS);
@@ -64,7 +100,7 @@ final class MapCache {
     private void write() {
         ClusterImage image = unwritten.getAndSet(null);
         try {
-            Path fresh = file.resolveSibling(FILE + ".new");
+            Path fresh = file.resolveSibling(file.getFileName() + ".new");
             Files.write(fresh, Json.mapper().writeValueAsBytes(image));
             Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {

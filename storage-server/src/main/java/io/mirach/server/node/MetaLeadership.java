@@ -12,16 +12,23 @@ import io.mirach.server.maintenance.Scrubs;
 import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.PlacementDriver;
 import io.mirach.server.placement.Step;
-import io.mirach.server.placement.Upkeep;
+import io.mirach.server.placement.VolumeAgenda;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * What a node knows and plans while it leads the meta group. None of it is logged: each leader
  * begins anew. Thread-safe, but for {@link #plan}.
  */
 final class MetaLeadership implements Outlook {
+    // Below the reconciler's tick, so that each tick repeats what has failed.
+    private static final long AGAIN_MS = 500;
+    // A plan for the groups looks at all of them. While there is nothing to do, a cluster with more
+    // than so many plans less often than each second.
+    private static final int GROUPS_PER_SECOND = 300;
+
     private final NodeObservations observations;
     private final AttachmentTerms terms;
     private final Certification certification;
@@ -31,7 +38,15 @@ final class MetaLeadership implements Outlook {
     private final long trashKeepMs;
     private final SealTerms sealTerms;
     private final Clock clock;
-    private long term = -1; // Under this.
+    private volatile long term = -1;
+
+    // Confined to the reconciler's thread.
+    private long plannedTerm = -1;
+    private VolumeAgenda agenda;
+    private long repeatedAtMs;
+    private Optional<ClusterImage> groupsPlannedBy = Optional.empty();
+    private long groupsPlannedAtMs;
+    private long groupsRestMs;
 
     MetaLeadership(
             NodeObservations observations,
@@ -49,6 +64,7 @@ final class MetaLeadership implements Outlook {
         this.missedDeletions = missedDeletions;
         this.sealTerms = sealTerms;
         this.clock = clock;
+        this.agenda = newAgenda();
         this.replaceAfterMs = config.replication().replaceAfter().toMillis();
         this.trashKeepMs = config.trashKeep().toMillis();
     }
@@ -72,21 +88,51 @@ final class MetaLeadership implements Outlook {
      * What is to be done; on the reconciler's thread, at least once per second while this leads.
      */
     List<Step> plan(ClusterImage image) {
+        if (plannedTerm != term) {
+            plannedTerm = term;
+            agenda = newAgenda();
+            groupsPlannedBy = Optional.empty();
+        }
         terms.observe(image);
+        long nowMs = clock.millis();
+        boolean again = Math.abs(nowMs - repeatedAtMs) >= AGAIN_MS;
+        List<Step> steps = new ArrayList<>(planGroups(image, nowMs));
+        steps.addAll(agenda.plan(image, nowMs, again));
+        if (again) {
+            repeatedAtMs = nowMs;
+            steps.addAll(sealTerms.overdue(image));
+        }
+        return steps;
+    }
+
+    private VolumeAgenda newAgenda() {
+        return new VolumeAgenda(migration -> terms.leftMs(migration) == 0);
+    }
+
+    private List<Step> planGroups(ClusterImage image, long nowMs) {
+        if (groupsPlannedBy.filter(image::hasTopologyOf).isPresent()
+                && Math.abs(nowMs - groupsPlannedAtMs) < groupsRestMs) {
+            return List.of();
+        }
+        groupsPlannedBy = Optional.of(image.topology());
+        groupsPlannedAtMs = nowMs;
         ClusterSight sight = sight(image);
         scrubs.tend(image, sight);
         missedDeletions.tend(image, sight);
-        List<Step> steps = new ArrayList<>(PlacementDriver.plan(image, sight));
-        steps.addAll(sealTerms.overdue(image));
-        steps.addAll(Upkeep.due(image, clock.millis()));
+        List<Step> steps = PlacementDriver.plan(image, sight);
+        groupsRestMs =
+                Math.max(
+                        AGAIN_MS,
+                        steps.isEmpty()
+                                ? 1000L * image.placementGroups().size() / GROUPS_PER_SECOND
+                                : 0);
         return steps;
     }
 
     /** What is seen of the other nodes. */
     @Override
     public ClusterSight sight(ClusterImage image) {
-        return observations.sight(
-                image, replaceAfterMs, clock.millis(), migration -> terms.leftMs(migration) == 0);
+        return observations.sight(image, replaceAfterMs, clock.millis());
     }
 
     @Override

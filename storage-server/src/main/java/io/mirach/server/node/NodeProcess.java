@@ -117,7 +117,7 @@ public final class NodeProcess implements AutoCloseable, NodeControl {
                             e)
                     .withRemedy("correct its configuration, start it again, and repeat the init");
         }
-        if (member.get().image().version() == 0) {
+        if (member.get().topology().version() == 0) {
             member.get().createMetaReplica();
         }
         return identity.view();
@@ -127,7 +127,7 @@ public final class NodeProcess implements AutoCloseable, NodeControl {
     private final class Membership implements ClusterInit.Membership {
         @Override
         public Optional<ClusterImage> image() {
-            return member.map(ClusterMember::image);
+            return member.map(ClusterMember::topology);
         }
 
         @Override

@@ -6,7 +6,7 @@ import io.mirach.raft.ReadLease;
 import io.mirach.server.chunk.ChunkService;
 import io.mirach.server.chunk.LayerReaper;
 import io.mirach.server.chunk.PeerRoom;
-import io.mirach.server.cluster.PendingSeals;
+import io.mirach.server.cluster.VolumeHeads;
 import io.mirach.server.maintenance.BackfillSource;
 import io.mirach.server.maintenance.Backfills;
 import io.mirach.server.maintenance.Digests;
@@ -35,6 +35,7 @@ final class ReplicaServices {
     private final MemberThreads threads;
     private final NodeMetrics metrics;
     private final PeerRoom peerRoom = new PeerRoom(System::nanoTime);
+    private final VolumeHeads heads;
     private final ChunkService chunks;
     private final Repairs repairs;
     private final Backfills backfills;
@@ -48,6 +49,7 @@ final class ReplicaServices {
         this.links = links;
         this.threads = threads;
         this.metrics = metrics;
+        this.heads = new VolumeHeads(links.map(), links.addresses(), links.connections()::request);
         this.repairs =
                 new Repairs(
                         group -> groups.flatMap(hosted -> hosted.find(group)),
@@ -56,11 +58,7 @@ final class ReplicaServices {
                         ByteBufAllocator.DEFAULT);
         this.chunks =
                 new ChunkService(
-                        config.chunks(),
-                        peerRoom,
-                        new PendingSeals(links.map()),
-                        repairs,
-                        ByteBufAllocator.DEFAULT);
+                        config.chunks(), peerRoom, heads, repairs, ByteBufAllocator.DEFAULT);
         this.backfills =
                 new Backfills(
                         links.connections(),
@@ -130,7 +128,7 @@ final class ReplicaServices {
     Map<Opcode, RequestHandler> startHandlers() {
         HostedGroups hosted = groups.orElseThrow();
         Map<Opcode, RequestHandler> handlers = new EnumMap<>(Opcode.class);
-        handlers.putAll(chunks.handlers(metrics.volumes(links.map())));
+        handlers.putAll(chunks.handlers(metrics.volumes(links.map(), heads, threads.map)));
         handlers.putAll(new NodeAgent(hosted).handlers());
         handlers.putAll(
                 new StoredCounts(hosted::machine, threads.count, System::nanoTime).handlers());

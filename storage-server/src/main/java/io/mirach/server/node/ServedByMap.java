@@ -5,7 +5,9 @@ import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
  * Which placement groups a node may serve, and as which Raft groups. A group that lost its majority
@@ -18,14 +20,21 @@ import java.util.UUID;
 final class ServedByMap {
     private static final long UNKNOWN = -1;
 
-    private Collection<PlacementGroup> groups = List.of();
+    private Map<PlacementGroupId, PlacementGroup> groups = Map.of();
     private long version = UNKNOWN;
     // What the meta leader said first.
     private long current = UNKNOWN;
 
-    void learned(ClusterImage image) {
-        groups = image.placementGroups().values();
+    /** Returns whether other groups may be served now. */
+    boolean learned(ClusterImage image) {
+        boolean news = awaitsMap() || !image.placementGroups().equals(groups);
+        groups = image.placementGroups();
         version = image.version();
+        return news;
+    }
+
+    boolean awaitsMap() {
+        return current == UNKNOWN || version < current;
     }
 
     /**
@@ -43,9 +52,9 @@ final class ServedByMap {
 
     /** What may be served: nothing while the map here may be from before a recovery. */
     Collection<PlacementGroup> groups() {
-        return current == UNKNOWN || version < current
+        return awaitsMap()
                 ? List.of()
-                : groups.stream()
+                : groups.values().stream()
                         .filter(group -> group.state() != PlacementGroup.State.RECOVERING)
                         .toList();
     }
@@ -57,8 +66,7 @@ final class ServedByMap {
      * yet is behind the order.
      */
     boolean mayBeCreated(PlacementGroupId id, UUID raftGroupId) {
-        return groups.stream()
-                .filter(group -> group.id().equals(id))
+        return Stream.ofNullable(groups.get(id))
                 .noneMatch(
                         group ->
                                 group.raftGroupId().equals(raftGroupId)
@@ -69,8 +77,7 @@ final class ServedByMap {
 
     /** Whether the newest map here names another Raft group for it, or none that is served. */
     boolean isReplaced(PlacementGroupId id, UUID raftGroupId) {
-        return groups.stream()
-                .filter(group -> group.id().equals(id))
+        return Stream.ofNullable(groups.get(id))
                 .anyMatch(
                         group ->
                                 group.state() == PlacementGroup.State.RECOVERING

@@ -11,9 +11,8 @@ import io.mirach.server.store.StoredShares;
 import io.mirach.server.transport.RequestHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,6 +22,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,6 +40,11 @@ final class StoredCounts {
     private static final int EXTENTS_PER_STEP = 4096;
     private static final int PAUSE_FACTOR = 4;
 
+    private static final int COUNTS_KEPT = 4096;
+
+    /** All volumes of a group, or one. */
+    private record Subject(PlacementGroupId group, Optional<VolumeId> volume) {}
+
     private record Counted(
             ChunkStateMachine machine,
             long appliedIndex,
@@ -50,8 +55,9 @@ final class StoredCounts {
     private final ScheduledExecutorService thread;
     private final LongSupplier nanoTime;
     // Guarded by this.
-    private final Map<PlacementGroupId, Counted> newest = new HashMap<>();
-    private final Map<PlacementGroupId, CompletableFuture<Void>> underWay = new HashMap<>();
+    private final Map<Subject, Counted> newest = new LinkedHashMap<>(16, 0.75f, true);
+    // Each completes when the count ends, or has been waited for long enough.
+    private final Map<Subject, CompletableFuture<Void>> underWay = new HashMap<>();
 
     /**
      * @param thread where counting blocks
@@ -73,57 +79,66 @@ final class StoredCounts {
     }
 
     private CompletableFuture<ByteBuf> answer(StoredBytes.Query query) {
-        return ask(query.groups())
-                .thenApply(answer -> JsonBody.encode(answer, ByteBufAllocator.DEFAULT));
-    }
-
-    CompletableFuture<StoredBytes> ask(List<PlacementGroupId> groups) {
-        CompletableFuture<?>[] counts =
-                groups.stream().map(this::refreshed).toArray(CompletableFuture[]::new);
-        return CompletableFuture.allOf(counts)
-                .completeOnTimeout(null, WAIT_MS, TimeUnit.MILLISECONDS)
-                .thenApply(done -> newest(groups));
+        List<Subject> subjects =
+                query.groups().stream().map(group -> new Subject(group, query.only())).toList();
+        return CompletableFuture.allOf(
+                        subjects.stream().map(this::refreshed).toArray(CompletableFuture[]::new))
+                .thenApply(
+                        done ->
+                                JsonBody.encode(
+                                        query.answer(newest(subjects)), ByteBufAllocator.DEFAULT));
     }
 
     /** Completes once the newest count of the group is as new as need be, or there can be none. */
-    private synchronized CompletableFuture<Void> refreshed(PlacementGroupId group) {
-        Optional<ChunkStateMachine> machine = machines.apply(group);
+    private synchronized CompletableFuture<Void> refreshed(Subject subject) {
+        Optional<ChunkStateMachine> machine = machines.apply(subject.group());
         if (machine.isEmpty()) {
-            newest.remove(group);
+            newest.remove(subject);
             return CompletableFuture.completedFuture(null);
         }
-        Counted last = newest.get(group);
+        Counted last = newest.get(subject);
         if (last != null
                 && last.machine() == machine.get()
                 && (last.appliedIndex() == machine.get().appliedPosition().index()
                         || nanoTime.getAsLong() - last.atNanos() < YOUNG_NANOS)) {
             return CompletableFuture.completedFuture(null);
         }
-        CompletableFuture<Void> running = underWay.get(group);
+        CompletableFuture<Void> running = underWay.get(subject);
         if (running == null) {
-            running = new CompletableFuture<>();
-            underWay.put(group, running);
+            running =
+                    new CompletableFuture<Void>()
+                            .completeOnTimeout(null, WAIT_MS, TimeUnit.MILLISECONDS);
+            underWay.put(subject, running);
             long index = machine.get().appliedPosition().index();
             Counted begun = new Counted(machine.get(), index, nanoTime.getAsLong(), Map.of());
-            later(group, () -> step(group, begun, machine.get().countStored()), 0);
+            later(
+                    subject,
+                    () ->
+                            step(
+                                    subject,
+                                    begun,
+                                    subject.volume()
+                                            .map(machine.get()::countStored)
+                                            .orElseGet(machine.get()::countStored)),
+                    0);
         }
         return running;
     }
 
-    private void later(PlacementGroupId group, Runnable task, long delayNanos) {
+    private void later(Subject subject, Runnable task, long delayNanos) {
         try {
             thread.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
         } catch (RejectedExecutionException e) {
-            ended(group, Optional.empty());
+            ended(subject, Optional.empty());
         }
     }
 
-    private void step(PlacementGroupId group, Counted begun, StoredCount count) {
+    private void step(Subject subject, Counted begun, StoredCount count) {
         long from = nanoTime.getAsLong();
         try {
             if (count.step(EXTENTS_PER_STEP)) {
                 ended(
-                        group,
+                        subject,
                         Optional.of(
                                 new Counted(
                                         begun.machine(),
@@ -134,40 +149,31 @@ final class StoredCounts {
             }
         } catch (RuntimeException e) {
             // The group is being closed, or its disk fails, which those who read and write report.
-            LOG.debug("cannot count what is stored in {}", group, e);
-            ended(group, Optional.empty());
+            LOG.debug("cannot count what is stored in {}", subject.group(), e);
+            ended(subject, Optional.empty());
             return;
         }
         long pauseNanos = (nanoTime.getAsLong() - from) * PAUSE_FACTOR;
-        later(group, () -> step(group, begun, count), pauseNanos);
+        later(subject, () -> step(subject, begun, count), pauseNanos);
     }
 
-    private void ended(PlacementGroupId group, Optional<Counted> counted) {
+    private void ended(Subject subject, Optional<Counted> counted) {
         CompletableFuture<Void> waiting;
         synchronized (this) {
-            counted.ifPresent(result -> newest.put(group, result));
-            waiting = underWay.remove(group);
+            counted.ifPresent(result -> newest.put(subject, result));
+            if (newest.size() > COUNTS_KEPT) {
+                newest.remove(newest.keySet().iterator().next());
+            }
+            waiting = underWay.remove(subject);
         }
         waiting.complete(null);
     }
 
-    private synchronized StoredBytes newest(List<PlacementGroupId> groups) {
-        List<StoredBytes.OfGroup> counted = new ArrayList<>();
-        for (PlacementGroupId group : groups) {
-            Counted count = newest.get(group);
-            if (count != null) {
-                counted.add(
-                        new StoredBytes.OfGroup(
-                                group,
-                                count.shares().entrySet().stream()
-                                        .map(
-                                                e ->
-                                                        new StoredBytes.OfVolume(
-                                                                e.getKey(), e.getValue()))
-                                        .sorted(Comparator.comparing(StoredBytes.OfVolume::volume))
-                                        .toList()));
-            }
-        }
-        return new StoredBytes(counted);
+    private synchronized Map<PlacementGroupId, Map<VolumeId, StoredShares>> newest(
+            List<Subject> subjects) {
+        return subjects.stream()
+                .filter(newest::containsKey)
+                .distinct()
+                .collect(Collectors.toMap(Subject::group, subject -> newest.get(subject).shares()));
     }
 }

@@ -1,6 +1,5 @@
 package io.mirach.server.placement;
 
-import io.mirach.model.Migration;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import java.util.List;
@@ -8,7 +7,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.function.Predicate;
 
 /**
  * What the meta leader sees of the cluster when it plans.
@@ -22,7 +20,6 @@ import java.util.function.Predicate;
  * @param rooms by data dir, of the nodes that are heard
  * @param slow the data dirs whose disks are much slower than the others'
  * @param nowMs wall clock
- * @param isOver whether the window of a migration is
  */
 public record ClusterSight(
         Map<PlacementGroupId, LeaderView> leaders,
@@ -33,8 +30,7 @@ public record ClusterSight(
         List<Held> held,
         Map<UUID, Room> rooms,
         Set<UUID> slow,
-        long nowMs,
-        Predicate<Migration> isOver) {
+        long nowMs) {
     public ClusterSight {
         leaders = Map.copyOf(leaders);
         up = Set.copyOf(up);

@@ -8,11 +8,15 @@ import io.mirach.model.ReplicaMove;
 import io.mirach.model.ReplicaMove.Reason;
 import io.mirach.model.StorageNode;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -154,9 +158,14 @@ final class MovePlan {
 
     /** Those that could take over a replica now. */
     private Stream<StorageNode> candidates(GroupInSight group, Replica from) {
+        return candidates(group, from, image.nodes().values());
+    }
+
+    private Stream<StorageNode> candidates(
+            GroupInSight group, Replica from, Collection<StorageNode> among) {
         Set<String> taken = new HashSet<>();
         othersOf(group, from).forEach(node -> taken.add(node.name()));
-        return image.nodes().values().stream()
+        return among.stream()
                 .filter(node -> node.duty().takesReplicas(sight.nowMs()))
                 .filter(node -> sight.up().contains(node.name()))
                 .filter(node -> !busy.contains(node.name()))
@@ -188,10 +197,23 @@ final class MovePlan {
     private Optional<Step> spreading() {
         record Gain(int gain, GroupInSight group, Replica from) {}
         List<Gain> gains = new ArrayList<>();
+        Collection<StorageNode> onePerRack =
+                image.nodes().values().stream()
+                        .collect(
+                                Collectors.toMap(
+                                        node -> List.of(node.zone(), node.rack()),
+                                        node -> node,
+                                        (one, other) -> one))
+                        .values();
         for (GroupInSight group : groups) {
             for (Replica from : group.replicaSet().replicas()) {
                 List<StorageNode> others = othersOf(group, from);
                 int now = FailureDomains.conflicts(image.nodes().get(from.node()), others);
+                if (now == 0
+                        || onePerRack.stream()
+                                .allMatch(node -> FailureDomains.conflicts(node, others) >= now)) {
+                    continue;
+                }
                 candidates(group, from)
                         .filter(node -> placeOn(node, from).isPresent())
                         .mapToInt(node -> now - FailureDomains.conflicts(node, others))
@@ -214,13 +236,20 @@ final class MovePlan {
                                 Comparator.<StorageNode>comparingDouble(load::fill)
                                         .thenComparing(StorageNode::name))
                         .toList();
+        Map<String, List<GroupInSight>> byNode = new HashMap<>();
+        for (GroupInSight group : groups) {
+            for (Replica replica : group.replicaSet().replicas()) {
+                byNode.computeIfAbsent(replica.node(), node -> new ArrayList<>()).add(group);
+            }
+        }
         for (StorageNode emptiest : byFill) {
             for (int i = byFill.size() - 1; i >= 0; i--) {
                 StorageNode fullest = byFill.get(i);
                 if (load.fill(fullest, -1) < load.fill(emptiest, 1)) {
                     break;
                 }
-                Optional<Step> step = level(fullest, emptiest);
+                Optional<Step> step =
+                        level(fullest, emptiest, byNode.getOrDefault(fullest.name(), List.of()));
                 if (step.isPresent()) {
                     return step;
                 }
@@ -229,8 +258,9 @@ final class MovePlan {
         return Optional.empty();
     }
 
-    private Optional<Step> level(StorageNode fullest, StorageNode emptiest) {
-        for (GroupInSight group : groups) {
+    private Optional<Step> level(
+            StorageNode fullest, StorageNode emptiest, List<GroupInSight> onFullest) {
+        for (GroupInSight group : onFullest) {
             if (group.group().placementGroup().isEmpty()) {
                 continue;
             }
@@ -238,7 +268,7 @@ final class MovePlan {
                 List<StorageNode> others = othersOf(group, from);
                 boolean fits =
                         from.node().equals(fullest.name())
-                                && candidates(group, from).anyMatch(emptiest::equals)
+                                && candidates(group, from, List.of(emptiest)).findAny().isPresent()
                                 && FailureDomains.conflicts(emptiest, others)
                                         <= FailureDomains.conflicts(fullest, others);
                 Optional<Replica> to = fits ? placeOn(emptiest, from) : Optional.empty();

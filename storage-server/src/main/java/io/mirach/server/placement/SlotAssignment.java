@@ -4,14 +4,11 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Slot;
-import io.mirach.model.Volume;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.function.ToLongFunction;
 
 /** Spreads a new volume's slots over the placement groups. Pure. */
@@ -32,18 +29,14 @@ public final class SlotAssignment {
      */
     public static List<PlacementGroupId> forNewVolume(
             ClusterImage image, ToLongFunction<PlacementGroup> unledMs) {
-        Map<PlacementGroupId, Integer> load = new HashMap<>();
-        for (Volume volume : image.volumes().values()) {
-            volume.slots().forEach(group -> load.merge(group, 1, Integer::sum));
-        }
+
         List<PlacementGroupId> groups =
                 image.placementGroups().values().stream()
                         .filter(group -> group.state() == PlacementGroup.State.ACTIVE)
                         .filter(group -> unledMs.applyAsLong(group) <= UNLED_MS)
                         .map(PlacementGroup::id)
                         .sorted(
-                                Comparator.<PlacementGroupId>comparingInt(
-                                                id -> load.getOrDefault(id, 0))
+                                Comparator.<PlacementGroupId>comparingInt(image.volumes()::slotsIn)
                                         .thenComparing(Comparator.naturalOrder()))
                         .limit(Slot.COUNT)
                         .toList();

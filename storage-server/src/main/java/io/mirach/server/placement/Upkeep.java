@@ -6,10 +6,11 @@ import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.Volume;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
+import java.util.stream.LongStream;
 
 /** What time brings about by itself: volumes leave the trash, snapshots are taken and go. Pure. */
 public final class Upkeep {
@@ -18,23 +19,45 @@ public final class Upkeep {
     /**
      * @param nowMs by the wall clock of the meta leader
      */
-    public static List<Step> due(ClusterImage image, long nowMs) {
+    static List<Step> due(ClusterImage image, Volume volume, long nowMs) {
         List<Step> steps = new ArrayList<>();
-        image.volumes().values().stream()
-                .filter(volume -> volume.state() == Volume.State.AVAILABLE)
-                .sorted(Comparator.comparing(Volume::id))
-                .forEach(
-                        volume -> {
-                            if (volume.exists()) {
-                                volume.lifecycle()
-                                        .schedule()
-                                        .ifPresent(s -> follow(s, image, volume, nowMs, steps));
-                            } else if (volume.lifecycle().trashed().orElseThrow().untilMs() <= nowMs
-                                    && image.clonesOf(volume.id()).findAny().isEmpty()) {
-                                steps.add(new VolumeStep.PurgeVolume(volume));
-                            }
-                        });
+        if (volume.state() != Volume.State.AVAILABLE) {
+            return steps;
+        }
+        if (volume.exists()) {
+            volume.lifecycle().schedule().ifPresent(s -> follow(s, image, volume, nowMs, steps));
+        } else if (volume.lifecycle().trashed().orElseThrow().untilMs() <= nowMs
+                && image.clonesOf(volume.id()).findAny().isEmpty()) {
+            steps.add(new VolumeStep.PurgeVolume(volume));
+        }
         return steps;
+    }
+
+    /** The next moment at which time alone may make something due; empty if there is none. */
+    static OptionalLong nextMs(Volume volume, long nowMs) {
+        LongStream.Builder moments = LongStream.builder();
+        volume.lifecycle().trashed().ifPresent(trashed -> moments.add(trashed.untilMs()));
+        if (volume.exists() && volume.lifecycle().schedule().isPresent()) {
+            for (SnapshotSchedule.Rule rule : volume.lifecycle().schedule().get().rules()) {
+                moments.add((rule.periodOf(nowMs) + 1) * rule.everyMs());
+                volume.snapshots()
+                        .forEach(snapshot -> moments.add(snapshot.createdAtMs() + rule.keepMs()));
+            }
+            volume.snapshots()
+                    .forEach(snapshot -> moments.add(snapshot.protection().lockedUntilMs()));
+        }
+        return moments.build().filter(moment -> moment > nowMs).min();
+    }
+
+    /** When the volume's schedule took the last of its snapshots. */
+    public static OptionalLong lastTakenAtMs(Volume volume) {
+        for (int i = volume.snapshots().size() - 1; i >= 0; i--) {
+            Snapshot snapshot = volume.snapshots().get(i);
+            if (snapshot.visible() && snapshot.scheduled()) {
+                return OptionalLong.of(snapshot.createdAtMs());
+            }
+        }
+        return OptionalLong.empty();
     }
 
     private static void follow(
@@ -60,7 +83,7 @@ public final class Upkeep {
     }
 
     /** Those that the volume's schedule has taken. */
-    public static List<Snapshot> scheduled(Volume volume) {
+    private static List<Snapshot> scheduled(Volume volume) {
         return volume.snapshots().stream()
                 .filter(snapshot -> snapshot.visible() && snapshot.scheduled())
                 .toList();
@@ -68,13 +91,17 @@ public final class Upkeep {
 
     /** Whether a snapshot could be taken now. Each refusal would be one more entry of the log. */
     private static boolean hasRoom(ClusterImage image, Volume volume) {
-        String project = volume.lifecycle().labels().project();
-        long max = image.project(project).quota().maxSnapshots();
+
         return volume.sealing().isEmpty()
                 && !volume.isShrinking()
                 && volume.snapshots().size() < Snapshot.MAX_PER_VOLUME
-                && (max == Project.Quota.UNLIMITED
-                        || Project.useOf(image, project).snapshots() < max);
+                && hasQuota(image, volume.project());
+    }
+
+    /** Whether a project may have another snapshot. */
+    static boolean hasQuota(ClusterImage image, String project) {
+        long max = image.project(project).quota().maxSnapshots();
+        return max == Project.Quota.UNLIMITED || image.volumes().useOf(project).snapshots() < max;
     }
 
     private static String nameOf(Volume volume, long nowMs) {

@@ -5,9 +5,8 @@ import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.rocks.ColumnFamily;
 import io.mirach.server.store.rocks.GroupPosition;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.Collection;
-import java.util.List;
+import java.util.Iterator;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import org.rocksdb.RocksIterator;
@@ -113,23 +112,18 @@ public final class MetaStore implements AutoCloseable {
      * Puts a whole state, as of a later position, in the place of what is here: all of it or none
      * survives a crash, and it is durable on return. No commit is under way.
      */
-    public void replace(Map<String, byte[]> state, LogPosition newPosition) {
-        List<String> gone = new ArrayList<>();
-        scanAll(
-                (key, value) -> {
-                    if (!state.containsKey(key)) {
-                        gone.add(key);
-                    }
-                });
+    public void replace(Iterator<Map.Entry<String, byte[]>> state, LogPosition newPosition) {
         try (WriteBatch batch = new WriteBatch()) {
             long size =
                     family.call(
                             "replace",
                             (db, handle) -> {
-                                for (String key : gone) {
-                                    batch.delete(handle, encode(key));
-                                }
-                                for (Map.Entry<String, byte[]> put : state.entrySet()) {
+                                batch.deleteRange(
+                                        handle,
+                                        new byte[] {CALLER_PREFIX},
+                                        new byte[] {CALLER_PREFIX + 1});
+                                while (state.hasNext()) {
+                                    Map.Entry<String, byte[]> put = state.next();
                                     batch.put(handle, encode(put.getKey()), put.getValue());
                                 }
                                 batch.put(handle, BASE_KEY, GroupPosition.encode(newPosition));

@@ -44,6 +44,16 @@ public record StoredShares(
                 parts.stream().mapToLong(StoredShares::unreadBytes).sum());
     }
 
+    /** With what single snapshots read counted as shared. */
+    public StoredShares snapshotsTogether() {
+        return new StoredShares(
+                headBytes,
+                Map.of(),
+                totalBytes() - headBytes - cloneBytes - unreadBytes,
+                cloneBytes,
+                unreadBytes);
+    }
+
     public long totalBytes() {
         return headBytes
                 + snapshotBytes.values().stream().mapToLong(Long::longValue).sum()

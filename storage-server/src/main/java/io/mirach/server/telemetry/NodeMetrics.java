@@ -2,11 +2,16 @@ package io.mirach.server.telemetry;
 
 import io.mirach.metrics.ChangingGauges;
 import io.mirach.metrics.Metrics;
+import io.mirach.model.ClusterImage;
 import io.mirach.raft.CommandTimes;
 import io.mirach.server.chunk.VolumeTimes;
 import io.mirach.server.cluster.ClusterMap;
+import io.mirach.server.cluster.VolumeHeads;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
 /**
@@ -27,10 +32,19 @@ public final class NodeMetrics implements AutoCloseable {
         return new StageMetrics(metrics, dir);
     }
 
-    /** Measures what is done for each volume of this map. */
-    public VolumeTimes volumes(ClusterMap map) {
-        VolumeMetrics volumes = new VolumeMetrics(metrics, map::image);
-        map.onImage(volumes::follow);
+    /**
+     * Measures what is done for each volume. A node without the whole map asks for the names each
+     * minute.
+     */
+    public VolumeTimes volumes(
+            ClusterMap map, VolumeHeads heads, ScheduledExecutorService mapThread) {
+        VolumeMetrics volumes = new VolumeMetrics(metrics, heads::names);
+        AtomicReference<ClusterImage> last = new AtomicReference<>(map.image());
+        map.onImage(
+                image ->
+                        volumes.checkNames(
+                                image.volumes().changedSince(last.getAndSet(image).volumes())));
+        mapThread.scheduleWithFixedDelay(volumes::checkNames, 1, 1, TimeUnit.MINUTES);
         return volumes;
     }
 

@@ -3,18 +3,17 @@ package io.mirach.server.telemetry;
 import com.codahale.metrics.Counter;
 import com.codahale.metrics.Timer;
 import io.mirach.metrics.Metrics;
-import io.mirach.model.ClusterImage;
-import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.server.chunk.VolumeTimes;
-import java.util.HashSet;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
+import java.util.function.Function;
 
 /**
  * What this node does for each volume, by the names that volumes have now. A volume that is renamed
@@ -25,7 +24,10 @@ final class VolumeMetrics implements VolumeTimes {
     private record Measured(String name, Timer time, Counter bytes) {}
 
     private final Metrics metrics;
-    private final Supplier<ClusterImage> image;
+    private final Function<List<VolumeId>, CompletableFuture<Map<VolumeId, String>>> lookUp;
+    // Of the volumes that were served. Guarded by this.
+    private final Map<VolumeId, String> names = new HashMap<>();
+    private final Map<VolumeId, CompletableFuture<?>> asked = new HashMap<>();
     // By kind: a key of both would be allocated for each request.
     private final Map<Kind, Map<VolumeId, Measured>> measured =
             Map.of(
@@ -33,9 +35,14 @@ final class VolumeMetrics implements VolumeTimes {
                     Kind.WRITE, new ConcurrentHashMap<>(),
                     Kind.ZERO, new ConcurrentHashMap<>());
 
-    VolumeMetrics(Metrics metrics, Supplier<ClusterImage> image) {
+    /**
+     * @param lookUp finds the names of those volumes that there are
+     */
+    VolumeMetrics(
+            Metrics metrics,
+            Function<List<VolumeId>, CompletableFuture<Map<VolumeId, String>>> lookUp) {
         this.metrics = metrics;
-        this.image = image;
+        this.lookUp = lookUp;
     }
 
     @Override
@@ -52,14 +59,23 @@ final class VolumeMetrics implements VolumeTimes {
         known.bytes().inc(bytes);
     }
 
+    /** Empty until the name is known. */
     private synchronized Optional<Measured> measure(VolumeId id, Kind kind) {
-        Volume volume = image.get().volumes().get(id);
-        if (volume == null) {
-            // Deleted, or newer than the map that is known here.
-            return Optional.empty();
+        if (!names.containsKey(id) && (!asked.containsKey(id) || asked.get(id).isDone())) {
+            // After a failure the next request asks, but not each one.
+            asked.put(
+                    id,
+                    ask(List.of(id))
+                            .exceptionallyAsync(
+                                    failure -> null,
+                                    CompletableFuture.delayedExecutor(
+                                            1, TimeUnit.SECONDS, Runnable::run)));
         }
-        return Optional.of(
-                measured.get(kind).computeIfAbsent(id, absent -> register(volume.name(), kind)));
+        return Optional.ofNullable(names.get(id))
+                .map(
+                        name ->
+                                measured.get(kind)
+                                        .computeIfAbsent(id, absent -> register(name, kind)));
     }
 
     private Measured register(String name, Kind kind) {
@@ -76,22 +92,34 @@ final class VolumeMetrics implements VolumeTimes {
                         labels));
     }
 
-    /** Forgets volumes that are gone or have another name in this map. */
-    synchronized void follow(ClusterImage newest) {
-        Set<String> gone = new HashSet<>();
-        for (Map<VolumeId, Measured> ofKind : measured.values()) {
-            ofKind.forEach(
-                    (id, known) -> {
-                        Volume volume = newest.volumes().get(id);
-                        if (volume == null || !volume.name().equals(known.name())) {
-                            gone.add(known.name());
-                        }
-                    });
+    /** Forgets the volumes that are gone or have another name. */
+    synchronized void checkNames() {
+        asked.values().removeIf(CompletableFuture::isDone);
+        ask(List.copyOf(names.keySet()));
+    }
+
+    /** The same among some. */
+    synchronized void checkNames(List<VolumeId> changed) {
+        ask(changed.stream().filter(names::containsKey).toList());
+    }
+
+    private CompletableFuture<Void> ask(List<VolumeId> ids) {
+        return lookUp.apply(ids).thenAccept(found -> learn(ids, found));
+    }
+
+    private synchronized void learn(List<VolumeId> ids, Map<VolumeId, String> found) {
+        for (VolumeId id : ids) {
+            String old = names.remove(id);
+            if (old != null && !old.equals(found.get(id))) {
+                // All of that name: another volume may have taken it over.
+                measured.values()
+                        .forEach(
+                                ofKind ->
+                                        ofKind.values()
+                                                .removeIf(known -> known.name().equals(old)));
+                metrics.forget("volume", old);
+            }
         }
-        for (Map<VolumeId, Measured> ofKind : measured.values()) {
-            // All of that name: another volume may have taken it over.
-            ofKind.values().removeIf(known -> gone.contains(known.name()));
-        }
-        gone.forEach(name -> metrics.forget("volume", name));
+        names.putAll(found);
     }
 }

@@ -6,7 +6,8 @@ import static org.awaitility.Awaitility.await;
 import io.mirach.client.AttachedVolume;
 import io.mirach.client.MirachClient;
 import io.mirach.model.Attachment;
-import io.mirach.model.Volume;
+import io.mirach.model.VolumeId;
+import io.mirach.protocol.cluster.MapScope;
 import io.mirach.server.InProcessCluster;
 import io.mirach.server.metadata.MetaFixtures;
 import io.netty.buffer.ByteBuf;
@@ -22,6 +23,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
@@ -205,6 +207,12 @@ class RepeatedCallsIT {
         call(204, "DELETE volumes/base/snapshots/gold?deferred=true");
         call(404, "GET volumes/base/snapshots/gold");
         call(409, "DELETE volumes/base?now=true");
+        VolumeId parent =
+                client.newestImage(MapScope.ofName("base"))
+                        .join()
+                        .volumeNamed("base")
+                        .orElseThrow()
+                        .id();
         call(204, "DELETE volumes/base?now=true&deferred=true");
         create("base");
         call(204, "DELETE trash");
@@ -216,8 +224,10 @@ class RepeatedCallsIT {
         await().atMost(SOON)
                 .until(
                         () ->
-                                client.newestImage().join().volumes().values().stream()
-                                        .allMatch(Volume::exists));
+                                !client.newestImage(MapScope.ofIds(Set.of(parent)))
+                                        .join()
+                                        .volumes()
+                                        .containsKey(parent));
         assertThat(firstLong(child)).isEqualTo(42);
     }
 

@@ -7,6 +7,7 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.LayerId;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Slot;
+import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.server.cluster.NodeHeartbeat.DirUsage;
 import io.mirach.server.cluster.StoredBytes;
@@ -80,7 +81,8 @@ class SpaceLedgerTest {
                                                         new VolumeId(7),
                                                         new StoredShares(
                                                                 50, Map.of(), 0, 0, 0))))));
-        SpaceView space = SpaceLedger.of(image, counted, List.of(dir(1), dir(2), dir(3)));
+        SpaceView space =
+                SpaceLedger.of(image, shown(image), counted, List.of(dir(1), dir(2), dir(3)));
         assertThat(space.volumes())
                 .containsExactly(
                         new SpaceView.OfVolume(
@@ -102,8 +104,16 @@ class SpaceLedgerTest {
 
     @Test
     void groupsThatWereNotCountedAreSaid() {
-        SpaceView space = SpaceLedger.of(image(), new StoredBytes(List.of()), List.of());
+        SpaceView space =
+                SpaceLedger.of(image(), shown(image()), new StoredBytes(List.of()), List.of());
         assertThat(space.complete()).isFalse();
         assertThat(space.volumes()).hasSize(1);
+    }
+
+    private static List<Volume> shown(ClusterImage image) {
+        return image.volumes()
+                .byNameFrom("")
+                .filter(volume -> volume.state() != Volume.State.DELETING)
+                .toList();
     }
 }

@@ -39,7 +39,7 @@ import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.NodeCommand;
 import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.GroupStep;
-import io.mirach.server.placement.PlacementDriver;
+import io.mirach.server.placement.WholePlan;
 import io.mirach.server.store.space.Room;
 import java.time.Clock;
 import java.time.Duration;
@@ -136,7 +136,7 @@ class StuckGroupTest {
     }
 
     private ClusterSight sight() {
-        return observations.sight(map.image(), 1, System.currentTimeMillis(), m -> false);
+        return observations.sight(map.image(), 1, System.currentTimeMillis());
     }
 
     private PlacementGroup group() {
@@ -292,7 +292,7 @@ class StuckGroupTest {
                         List.of()));
         requireRefused(ErrorCode.CONFLICT, "has a majority");
         assertThat(group().state()).isEqualTo(PlacementGroup.State.CREATING);
-        assertThat(PlacementDriver.plan(map.image(), sight()))
+        assertThat(WholePlan.of(map.image(), sight()))
                 .filteredOn(GroupStep.MoveReplica.class::isInstance)
                 .map(GroupStep.MoveReplica.class::cast)
                 .extracting(GroupStep.MoveReplica::move)

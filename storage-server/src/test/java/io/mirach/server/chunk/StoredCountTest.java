@@ -52,6 +52,15 @@ class StoredCountTest {
         for (int steps = 1; !count.step(1); steps++) {
             assertThat(steps).as("steps").isLessThan(100);
         }
+        count.shares()
+                .forEach(
+                        (volume, shares) -> {
+                            StoredCount alone = replica.machine.countStored(volume);
+                            assertThat(alone.step(100)).isTrue();
+                            assertThat(alone.shares().get(volume).totalBytes())
+                                    .as("%s alone", volume)
+                                    .isEqualTo(shares.totalBytes());
+                        });
         return count.shares();
     }
 

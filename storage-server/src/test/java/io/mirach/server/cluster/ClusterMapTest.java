@@ -102,8 +102,11 @@ class ClusterMapTest {
             MapUpdate update = get(map.poll(GetMap.poll(known + 1, 0)));
             assertThat(update.delta().orElseThrow().applyTo(images.get(known))).isEqualTo(last);
         }
-        assertThat(get(map.poll(GetMap.poll(3, 0))).image()).contains(last);
         assertThat(get(map.poll(GetMap.poll(0, 0))).image()).contains(last);
+        for (int more = 1; more <= MapFeed.IMAGES_KEPT; more++) {
+            map.publish(last.at(last.version() + more));
+        }
+        assertThat(get(map.poll(GetMap.poll(3, 0))).image()).contains(map.image());
     }
 
     @Test

@@ -40,7 +40,7 @@ class NodeObservationsTest {
     }
 
     private ClusterSight sight(long replaceAfterMs, long nowMs) {
-        return seen.sight(image, replaceAfterMs, nowMs, migration -> false);
+        return seen.sight(image, replaceAfterMs, nowMs);
     }
 
     @Test

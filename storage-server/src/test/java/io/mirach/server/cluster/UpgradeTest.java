@@ -75,7 +75,8 @@ class UpgradeTest {
                             List.of(),
                             List.of(),
                             List.of(),
-                            Optional.of(new NodeHeartbeat.Levels(1, noted))));
+                            Optional.of(new NodeHeartbeat.Levels(ClusterLevel.NEWEST, noted)),
+                            Optional.empty()));
             upgrade.tend();
         }
     }
@@ -113,7 +114,7 @@ class UpgradeTest {
         nanos += Duration.ofMillis(NodeObservations.GATEWAY_DOWN_MS + 1).toNanos();
         beat(0, 1, 2, 3);
         upgrade.begin().join();
-        assertThatThrownBy(() -> upgrade.admit("gw1", OLD)).hasMessageContaining("needs level 1");
+        assertThatThrownBy(() -> upgrade.admit("gw1", OLD)).hasMessageContaining("needs level 2");
         upgrade.admit("gw1", ClusterLevel.TOLD);
     }
 
@@ -123,13 +124,13 @@ class UpgradeTest {
         beat(0, 1, 2, 3);
         upgrade.begin().join();
         upgrade.begin().join();
-        beat(1, 1, 2);
+        beat(2, 1, 2);
         assertThat(upgrade.view().summary())
-                .isEqualTo("0, being raised to 1: node node-3 has yet to confirm");
+                .isEqualTo("0, being raised to 2: node node-3 has yet to confirm");
         assertThatThrownBy(() -> meta.propose(newer).join())
                 .hasMessageContaining("needs a cluster at level 1");
 
-        beat(1, 3, 1, 2);
+        beat(2, 3, 1, 2);
         meta.propose(newer).join();
         assertThat(upgrade.view().upToDate()).isTrue();
         assertThat(log.logged)

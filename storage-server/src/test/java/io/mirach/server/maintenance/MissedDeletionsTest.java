@@ -111,8 +111,7 @@ class MissedDeletionsTest {
                         List.of(),
                         Map.of(),
                         Set.of(),
-                        0,
-                        migration -> false));
+                        0));
     }
 
     private static GroupOrder drop(long volume) {

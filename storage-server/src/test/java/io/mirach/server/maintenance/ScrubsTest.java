@@ -109,8 +109,7 @@ class ScrubsTest {
                         List.of(),
                         Map.of(),
                         Set.of(),
-                        nowMs,
-                        migration -> false));
+                        nowMs));
     }
 
     private void tendFor(Duration time) {

@@ -34,7 +34,9 @@ class CreateOnceTest {
             changes.deletes().forEach(stored::remove);
             stored.putAll(changes.puts());
             state = next;
-            assertThat(MetaRecords.load(stored)).isEqualTo(state);
+            MetaRecords.Loader loader = new MetaRecords.Loader();
+            stored.forEach(loader::add);
+            assertThat(loader.state()).isEqualTo(state);
             assertThat(stored.containsKey("level")).isEqualTo(state.level().required() > 0);
         }
         assertThat(state.receipts()).containsOnlyKeys("a/b", "c");

@@ -26,7 +26,6 @@ import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
@@ -202,7 +201,7 @@ class MetadataStateMachineTest {
             }
             MetaStateCopy copy = leader.export();
             assertThat(copy.position()).isEqualTo(base);
-            behind.offer(MetaStateCopy.decode(copy.position(), copy.encode()));
+            behind.offer(MetaCopies.inPieces(copy, 100));
             assertThat(behind.imported()).contains(base);
             assertThat(behind.appliedPosition().index()).isEqualTo(1);
 
@@ -236,17 +235,12 @@ class MetadataStateMachineTest {
 
     @Test
     void aCopyThatIsCutShortIsNotInstalled() {
-        MetaStateCopy copy =
-                new MetaStateCopy(
-                        new LogPosition(1, 3),
-                        MetaRecords.between(MetaState.EMPTY, MetaFixtures.after(form())).puts());
-        byte[] bytes = copy.encode();
+        MetaStateCopy copy = new MetaStateCopy(new LogPosition(1, 3), MetaFixtures.after(form()));
+        byte[] bytes = new MetaStateCopy.Encoder(copy).next(1 << 20);
         for (int length = 0; length < bytes.length; length += 7) {
-            byte[] part = Arrays.copyOf(bytes, length);
-            assertThatThrownBy(
-                            () ->
-                                    MetaRecords.load(
-                                            MetaStateCopy.decode(copy.position(), part).records()))
+            MetaStateCopy.Decoder decoder = new MetaStateCopy.Decoder();
+            decoder.add(Unpooled.wrappedBuffer(bytes, 0, length));
+            assertThatThrownBy(() -> decoder.end(copy.position()))
                     .isInstanceOf(IllegalStateException.class);
         }
     }

@@ -59,7 +59,7 @@ class ProjectChangesTest {
     }
 
     private Project.Use use() {
-        return Project.useOf(image(), "web");
+        return image().volumes().useOf("web");
     }
 
     @Test

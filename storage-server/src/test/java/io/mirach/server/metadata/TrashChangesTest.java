@@ -9,8 +9,8 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
-import io.mirach.server.placement.Upkeep;
 import io.mirach.server.placement.VolumeStep;
+import io.mirach.server.placement.WholePlan;
 import org.junit.jupiter.api.Test;
 
 class TrashChangesTest {
@@ -70,12 +70,12 @@ class TrashChangesTest {
     @Test
     void itIsDeletedOnceItsTimeIsOver() {
         trash(5000).orThrow();
-        assertThat(Upkeep.due(image(), 4999 + WEEK_MS)).isEmpty();
-        assertThat(Upkeep.due(image(), 5000 + WEEK_MS))
+        assertThat(WholePlan.due(image(), 4999 + WEEK_MS)).isEmpty();
+        assertThat(WholePlan.due(image(), 5000 + WEEK_MS))
                 .containsExactly(new VolumeStep.PurgeVolume(image().volumes().get(ID)));
         apply(new VolumeCommand.PurgeVolume(ID, 5000)).orThrow();
         assertThat(image().volumes().get(ID).state()).isEqualTo(Volume.State.DELETING);
-        assertThat(Upkeep.due(image(), 5000 + WEEK_MS)).isEmpty();
+        assertThat(WholePlan.due(image(), 5000 + WEEK_MS)).isEmpty();
         assertThat(apply(new VolumeCommand.RestoreVolume(ID, "vm1")).code())
                 .isEqualTo(ErrorCode.NO_SUCH_VOLUME);
     }

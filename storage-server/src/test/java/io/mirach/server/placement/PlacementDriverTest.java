@@ -50,7 +50,7 @@ class PlacementDriverTest {
     }
 
     private static List<Step> plan(ClusterImage image, Map<PlacementGroupId, LeaderView> leaders) {
-        return PlacementDriver.plan(image, sight(leaders));
+        return WholePlan.of(image, sight(leaders));
     }
 
     /** All three nodes are up. */
@@ -64,8 +64,7 @@ class PlacementDriverTest {
                 List.of(),
                 Map.of(),
                 slow,
-                0,
-                migration -> false);
+                0);
     }
 
     private static List<String> plan(ClusterImage image) {

@@ -138,8 +138,7 @@ class PlacementModelTest {
                 held,
                 rooms,
                 Set.of(),
-                nowMs,
-                migration -> false);
+                nowMs);
     }
 
     private Optional<LeaderView> view(UUID raftGroupId) {
@@ -360,7 +359,7 @@ class PlacementModelTest {
                 happen();
             }
             check();
-            for (Step step : PlacementDriver.plan(image(), sight())) {
+            for (Step step : WholePlan.of(image(), sight())) {
                 if (random.nextInt(3) > 0) {
                     take(step);
                     check();
@@ -388,7 +387,7 @@ class PlacementModelTest {
         List<Step> steps = List.of();
         for (int round = 0; round < 2_000; round++) {
             nowMs++;
-            steps = PlacementDriver.plan(image(), sight());
+            steps = WholePlan.of(image(), sight());
             boolean learning =
                     groups.values().stream()
                             .anyMatch(r -> !r.learners.isEmpty() || !r.spoiled.isEmpty());

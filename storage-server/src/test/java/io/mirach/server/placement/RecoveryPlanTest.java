@@ -61,9 +61,8 @@ class RecoveryPlanTest {
                                 new ClusterSight.Held(dir(3), BEFORE)),
                         Map.of(),
                         Set.of(),
-                        0,
-                        migration -> false);
-        return PlacementDriver.plan(image, sight).stream().map(Step::key).toList();
+                        0);
+        return WholePlan.of(image, sight).stream().map(Step::key).toList();
     }
 
     @Test

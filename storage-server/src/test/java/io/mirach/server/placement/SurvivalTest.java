@@ -47,8 +47,7 @@ class SurvivalTest {
                         List.of(),
                         Map.of(),
                         Set.of(),
-                        0,
-                        migration -> false),
+                        0),
                 node);
     }
 

@@ -55,7 +55,7 @@ class UpkeepTest {
     @Test
     void aSnapshotThatIsDueIsNamedByItsTime() {
         ClusterImage image = image();
-        assertThat(Upkeep.due(image, NOW))
+        assertThat(WholePlan.due(image, NOW))
                 .containsExactly(
                         new VolumeStep.TakeScheduled(volume(image), "2026-05-01t12.30.00z", NOW));
     }
@@ -63,8 +63,8 @@ class UpkeepTest {
     @Test
     void whatTheScheduleHasTakenGoesWhenItsTimeIsOver() {
         ClusterImage image = image(taken(true));
-        assertThat(Upkeep.due(image, NOW + 1)).isEmpty();
-        assertThat(Upkeep.due(image, NOW + 2 * HOUR))
+        assertThat(WholePlan.due(image, NOW + 1)).isEmpty();
+        assertThat(WholePlan.due(image, NOW + 2 * HOUR))
                 .contains(
                         new VolumeStep.DeleteScheduled(
                                 volume(image), volume(image).snapshots().get(0), NOW + 2 * HOUR));
@@ -73,11 +73,11 @@ class UpkeepTest {
     @Test
     void whatAUserHasTakenStaysAndDoesNotCount() {
         ClusterImage image = image(taken(false));
-        assertThat(Upkeep.due(image, NOW))
+        assertThat(WholePlan.due(image, NOW))
                 .hasSize(1)
                 .first()
                 .isInstanceOf(VolumeStep.TakeScheduled.class);
-        assertThat(Upkeep.due(image, NOW + 9 * HOUR)).hasSize(1);
+        assertThat(WholePlan.due(image, NOW + 9 * HOUR)).hasSize(1);
     }
 
     @Test
@@ -88,7 +88,7 @@ class UpkeepTest {
                                 true,
                                 new SnapshotCommand.ProtectSnapshot(
                                         ID, 1, new Protection(true, 0), NOW)));
-        assertThat(Upkeep.due(image, NOW + 9 * HOUR))
+        assertThat(WholePlan.due(image, NOW + 9 * HOUR))
                 .noneMatch(VolumeStep.DeleteScheduled.class::isInstance);
     }
 
@@ -96,13 +96,13 @@ class UpkeepTest {
     void nothingIsOrderedThatWouldBeRefused() {
         ClusterImage beingTaken =
                 image(new SnapshotCommand.CreateSnapshot(ID, "one", NOW - HOUR, true));
-        assertThat(Upkeep.due(beingTaken, NOW)).isEmpty();
+        assertThat(WholePlan.due(beingTaken, NOW)).isEmpty();
         ClusterImage full =
                 image(
                         new VolumeCommand.SetProject(
                                 VolumeLabels.DEFAULT_PROJECT,
                                 new Project.QuotaChange(
                                         Optional.empty(), Optional.empty(), Optional.of(0L))));
-        assertThat(Upkeep.due(full, NOW)).isEmpty();
+        assertThat(WholePlan.due(full, NOW)).isEmpty();
     }
 }

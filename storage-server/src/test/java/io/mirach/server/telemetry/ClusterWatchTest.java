@@ -63,7 +63,13 @@ class ClusterWatchTest {
 
     private void answer(String leader, Map<String, Long> lastSeenMs) {
         watch.answered(
-                new HeartbeatReply(leader, leader + ":1", 1, lastSeenMs, OptionalInt.empty()),
+                new HeartbeatReply(
+                        leader,
+                        leader + ":1",
+                        1,
+                        lastSeenMs,
+                        OptionalInt.empty(),
+                        Optional.empty()),
                 IMAGE);
     }
 

@@ -4,16 +4,26 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.metrics.Metrics;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.server.chunk.VolumeTimes.Kind;
 import io.mirach.server.metadata.MetaFixtures;
 import java.nio.charset.StandardCharsets;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 class VolumeMetricsTest {
     private final Metrics metrics = Metrics.ofThisProcess();
     private ClusterImage image = imageWith("vm1");
-    private final VolumeMetrics volumes = new VolumeMetrics(metrics, () -> image);
+    private final VolumeMetrics volumes =
+            new VolumeMetrics(
+                    metrics,
+                    ids ->
+                            CompletableFuture.completedFuture(
+                                    ids.stream()
+                                            .flatMap(id -> image.volumes().find(id).stream())
+                                            .collect(Collectors.toMap(Volume::id, Volume::name))));
     private final VolumeId volume = image.volumes().keySet().iterator().next();
 
     private static ClusterImage imageWith(String name) {
@@ -53,7 +63,7 @@ class VolumeMetricsTest {
     void renamedVolumeIsShownUnderItsNewNameOnly() {
         volumes.answered(volume, Kind.READ, 4096, System.nanoTime());
         image = imageWith("vm2");
-        volumes.follow(image);
+        volumes.checkNames();
         assertThat(text()).doesNotContain("vm1");
         volumes.answered(volume, Kind.READ, 512, System.nanoTime());
         assertThat(text())

@@ -26,11 +26,13 @@ public final class ReaderCount {
 
     /** Who reads each block of an extent; most often the same for all. */
     private static final class Readers {
-        private final int[] each;
+        private final int blocks;
+        // Of full length only once the blocks have differed.
+        private int[] each = new int[1];
         private boolean same;
 
         Readers(int blocksPerExtent) {
-            this.each = new int[blocksPerExtent];
+            this.blocks = blocksPerExtent;
         }
 
         void set(int all) {
@@ -44,6 +46,7 @@ public final class ReaderCount {
 
         void spread() {
             if (same) {
+                each = each.length == blocks ? each : Arrays.copyOf(each, blocks);
                 Arrays.fill(each, each[0]);
                 same = false;
             }

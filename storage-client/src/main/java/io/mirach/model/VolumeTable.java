@@ -1,0 +1,150 @@
+package io.mirach.model;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.pcollections.TreePMap;
+import org.pcollections.TreePSet;
+
+/**
+ * The volumes of a cluster map, with indexes and sums. These follow from the volumes, and are never
+ * stored or sent.
+ */
+public final class VolumeTable extends IdTable<VolumeId, Volume> {
+    public static final VolumeTable EMPTY = new VolumeTable();
+
+    private final VolumeIndex<String> byName;
+    private final VolumeIndex<VolumeId> byParent;
+    private final TreePSet<VolumeId> beingSealed;
+    private final TreePMap<String, Project.Use> useOfProjects;
+    private final TreePMap<PlacementGroupId, Integer> slotsOfGroups;
+
+    private VolumeTable() {
+        super(new IdTrie<>());
+        byName = VolumeIndex.empty();
+        byParent = VolumeIndex.empty();
+        beingSealed = TreePSet.empty();
+        useOfProjects = TreePMap.empty();
+        slotsOfGroups = TreePMap.empty();
+    }
+
+    private VolumeTable(VolumeTable old, VolumeId id, Optional<Volume> after) {
+        super(
+                after.isPresent()
+                        ? old.rows.with(id.value(), after.get())
+                        : old.rows.without(id.value()));
+        Optional<Volume> before = old.find(id);
+        byName = old.byName.moved(id, name(before), name(after));
+        byParent = old.byParent.moved(id, parent(before), parent(after));
+        beingSealed =
+                after.flatMap(Volume::sealing).isPresent()
+                        ? old.beingSealed.plus(id)
+                        : old.beingSealed.minus(id);
+        useOfProjects = addUse(addUse(old.useOfProjects, before, -1), after, 1);
+        slotsOfGroups =
+                before.map(Volume::slots).equals(after.map(Volume::slots))
+                        ? old.slotsOfGroups
+                        : addSlots(addSlots(old.slotsOfGroups, before, -1), after, 1);
+    }
+
+    public static VolumeTable of(Map<VolumeId, Volume> all) {
+        if (all instanceof VolumeTable table) {
+            return table;
+        }
+        VolumeTable table = EMPTY;
+        for (Volume volume : all.values()) {
+            table = table.with(volume);
+        }
+        return table;
+    }
+
+    @Override
+    VolumeId key(long number) {
+        return new VolumeId(number);
+    }
+
+    @Override
+    public Volume get(Object key) {
+        return Objects.requireNonNull(key) instanceof VolumeId id ? rows.get(id.value()) : null;
+    }
+
+    public Optional<Volume> find(VolumeId id) {
+        return Optional.ofNullable(get(id));
+    }
+
+    public VolumeTable with(Volume volume) {
+        return new VolumeTable(this, volume.id(), Optional.of(volume));
+    }
+
+    public VolumeTable without(VolumeId id) {
+        return new VolumeTable(this, id, Optional.empty());
+    }
+
+    /** All of that name, those in the trash and those that are being deleted too. */
+    public Stream<Volume> named(String name) {
+        return byName.at(name).stream().map(this::get);
+    }
+
+    /** All from that name on, in the order of name and id. */
+    public Stream<Volume> byNameFrom(String name) {
+        return byName.from(name).map(this::get);
+    }
+
+    Stream<Volume> clonesOf(VolumeId parent) {
+        return byParent.at(parent).stream().map(this::get);
+    }
+
+    /** Those that have a {@link Volume#sealing}, in the order of their ids. */
+    public Stream<Volume> beingSealed() {
+        return beingSealed.stream().map(this::get);
+    }
+
+    public Project.Use useOf(String project) {
+        return useOfProjects.getOrDefault(project, Project.Use.NONE);
+    }
+
+    /** Of all projects together. */
+    public Project.Use use() {
+        return useOfProjects.values().stream()
+                .reduce(Project.Use.NONE, (sum, use) -> sum.plus(use, 1));
+    }
+
+    /** How many slots of volumes lie in a group. */
+    public int slotsIn(PlacementGroupId group) {
+        return slotsOfGroups.getOrDefault(group, 0);
+    }
+
+    private static Set<String> name(Optional<Volume> volume) {
+        return volume.map(known -> Set.of(known.name())).orElse(Set.of());
+    }
+
+    private static Set<VolumeId> parent(Optional<Volume> volume) {
+        return volume.flatMap(Volume::origin)
+                .map(origin -> Set.of(origin.volume()))
+                .orElse(Set.of());
+    }
+
+    private static TreePMap<String, Project.Use> addUse(
+            TreePMap<String, Project.Use> sums, Optional<Volume> volume, int sign) {
+        if (volume.isEmpty() || !volume.get().exists()) {
+            return sums;
+        }
+        String project = volume.get().project();
+        Project.Use sum =
+                sums.getOrDefault(project, Project.Use.NONE)
+                        .plus(Project.Use.of(volume.get()), sign);
+        return sum.volumes() == 0 ? sums.minus(project) : sums.plus(project, sum);
+    }
+
+    private static TreePMap<PlacementGroupId, Integer> addSlots(
+            TreePMap<PlacementGroupId, Integer> sums, Optional<Volume> volume, int sign) {
+        TreePMap<PlacementGroupId, Integer> next = sums;
+        for (PlacementGroupId group : volume.map(Volume::slots).orElse(List.of())) {
+            next = next.plus(group, next.getOrDefault(group, 0) + sign);
+        }
+        return next;
+    }
+}

@@ -1,0 +1,74 @@
+package io.mirach.server.placement;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mirach.model.SnapshotSchedule;
+import io.mirach.model.VolumeId;
+import io.mirach.server.Seeds;
+import io.mirach.server.metadata.BusyMap;
+import io.mirach.server.metadata.MetaFixtures;
+import io.mirach.server.metadata.VolumeCommand;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+class VolumeAgendaTest {
+    private static final long HOUR = 3_600_000;
+
+    private final BusyMap map = new BusyMap(MetaFixtures.after(MetaFixtures.form()));
+    private final VolumeAgenda agenda = new VolumeAgenda(migration -> false);
+
+    static List<Long> seeds() {
+        return Seeds.upTo(4);
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void itPlansWhatALookAtAllVolumesFinds(long seed) {
+        Random random = new Random(seed);
+        long nowMs = 1000 * HOUR;
+        for (int round = 0; round < 2000; round++) {
+            nowMs += random.nextInt(300) == 0 ? -60_000 : 1000 + random.nextInt(5000);
+            map.change(random, nowMs);
+            List<Step> expected = new ArrayList<>(WholePlan.ofVolumes(map.image()));
+            expected.addAll(WholePlan.due(map.image(), nowMs));
+
+            List<Step> steps = agenda.plan(map.image(), nowMs, true);
+
+            assertThat(steps).as("round %s", round).containsExactlyInAnyOrderElementsOf(expected);
+            // The others fail.
+            steps.stream().filter(step -> random.nextInt(4) > 0).forEach(map::take);
+        }
+    }
+
+    @Test
+    void volumesThatAreDueTogetherAreBegunFewAtATimeAndStuckOnesMakeWay() {
+        for (int number = 1; number <= 3 * VolumeAgenda.MAX_BEGUN; number++) {
+            VolumeId id = new VolumeId(map.log(MetaFixtures.create("vm" + number)).id());
+            map.log(new VolumeCommand.VolumeOpened(id));
+            map.log(
+                    new VolumeCommand.SetSchedule(
+                            id,
+                            Optional.of(
+                                    new SnapshotSchedule(
+                                            List.of(new SnapshotSchedule.Rule(HOUR, HOUR))))));
+        }
+        agenda.plan(map.image(), HOUR, true).forEach(map::take);
+        List<Step> seals = agenda.plan(map.image(), HOUR + 1, false);
+        assertThat(seals)
+                .hasSize(VolumeAgenda.MAX_BEGUN)
+                .hasOnlyElementsOfType(VolumeStep.SealHead.class);
+        assertThat(agenda.plan(map.image(), HOUR + 2, false)).isEmpty();
+
+        map.take(seals.get(0));
+        assertThat(agenda.plan(map.image(), HOUR + 3, false))
+                .hasExactlyElementsOfTypes(VolumeStep.TakeScheduled.class);
+        assertThat(agenda.plan(map.image(), HOUR + 6000, true))
+                .filteredOn(VolumeStep.TakeScheduled.class::isInstance)
+                .hasSize(VolumeAgenda.MAX_BEGUN);
+    }
+}

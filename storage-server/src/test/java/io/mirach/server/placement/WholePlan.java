@@ -1,0 +1,28 @@
+package io.mirach.server.placement;
+
+import io.mirach.model.ClusterImage;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Plans by looking at every volume: what {@link VolumeAgenda} has to agree with. */
+public final class WholePlan {
+    private WholePlan() {}
+
+    /** For groups and volumes, but for what time brings about. */
+    public static List<Step> of(ClusterImage image, ClusterSight sight) {
+        return Stream.concat(PlacementDriver.plan(image, sight).stream(), ofVolumes(image).stream())
+                .toList();
+    }
+
+    public static List<Step> ofVolumes(ClusterImage image) {
+        return image.volumes().values().stream()
+                .flatMap(volume -> VolumePlan.steps(image, volume, migration -> false).stream())
+                .toList();
+    }
+
+    public static List<Step> due(ClusterImage image, long nowMs) {
+        return image.volumes().values().stream()
+                .flatMap(volume -> Upkeep.due(image, volume, nowMs).stream())
+                .toList();
+    }
+}
