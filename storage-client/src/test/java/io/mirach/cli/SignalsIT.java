@@ -57,7 +57,7 @@ class SignalsIT extends CliOnFakeServer {
                 .on("GET /v1/pgs", List.of());
         Process process = start("node", "drain", "node-4");
         try (BufferedReader err = process.errorReader(StandardCharsets.UTF_8)) {
-            assertThat(err.readLine()).startsWith("1 replicas left");
+            assertThat(err.readLine()).startsWith("1 replica left");
             // Process.destroy() would close the streams as well.
             process.toHandle().destroy();
             assertThat(exitCode(process)).isEqualTo(ExitCode.TERMINATED.number());

@@ -66,7 +66,11 @@ public final class CanLoseCommand extends ReadCommand<LossView> {
         String served =
                 loss.groups().isEmpty()
                         ? "it holds nothing"
-                        : "all of its " + loss.groups().size() + " groups are served without it";
+                        : loss.groups().size() == 1
+                                ? "its only group is served without it"
+                                : "all of its "
+                                        + loss.groups().size()
+                                        + " groups are served without it";
         return loss.leads() == 0
                 ? served
                 : served + "; the " + loss.leads() + " that it leads pause for an election";

@@ -62,7 +62,7 @@ final class NodeDrainCommand extends ChangeCommand {
         NodeSummary found = NodeCommands.find(client, node);
         return cancel
                 ? "keep node " + node + " in service"
-                : "move " + found.replicas() + " replicas off node " + node;
+                : "move " + Plural.of(found.replicas(), "replica") + " off node " + node;
     }
 
     @Override
@@ -106,8 +106,8 @@ final class NodeDrainCommand extends ChangeCommand {
                         .filter(pg -> pg.move().filter(m -> m.from().equals(node)).isPresent())
                         .map(NodeDrainCommand::wording)
                         .collect(Collectors.joining("; "));
-        return now.replicas()
-                + " replicas left"
+        return Plural.of(now.replicas(), "replica")
+                + " left"
                 + (moves.isEmpty()
                         ? ": nothing moves at the moment, see 'mirach advise'"
                         : ": " + moves);

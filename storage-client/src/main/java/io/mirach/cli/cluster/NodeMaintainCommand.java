@@ -97,7 +97,11 @@ final class NodeMaintainCommand extends ChangeCommand {
                         .watch(
                                 () -> client.loss(node),
                                 loss -> loss.leads() == 0,
-                                loss -> "node " + node + " still leads " + loss.leads() + " groups",
+                                loss ->
+                                        "node "
+                                                + node
+                                                + " still leads "
+                                                + Plural.of(loss.leads(), "group"),
                                 HAND_OVER_LIMIT);
         out.println(
                 "node "
@@ -106,6 +110,6 @@ final class NodeMaintainCommand extends ChangeCommand {
                         + Wording.age(changed.maintenanceLeftMs())
                         + (left.leads() == 0
                                 ? ""
-                                : "; it still leads " + left.leads() + " groups"));
+                                : "; it still leads " + Plural.of(left.leads(), "group")));
     }
 }

@@ -36,7 +36,7 @@ final class NodeRemoveCommand extends ChangeCommand {
         if (found.replicas() > 0) {
             throw new MirachException(
                             ErrorCode.CONFLICT,
-                            "node '" + node + "' holds " + found.replicas() + " replicas")
+                            "node '" + node + "' holds " + Plural.of(found.replicas(), "replica"))
                     .withRemedy("mirach node drain " + node);
         }
         return "remove node " + node;

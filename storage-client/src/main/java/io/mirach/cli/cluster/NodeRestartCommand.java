@@ -155,7 +155,7 @@ final class NodeRestartCommand extends ChangeCommand {
         progress.watch(
                 () -> client.loss(name),
                 l -> l.leads() == 0,
-                l -> name + " hands " + l.leads() + " leaderships over",
+                l -> name + " hands " + Plural.of(l.leads(), "leadership") + " over",
                 limit());
         progress.tell(name + ": " + commandFor(node));
         run(commandFor(node), name);

@@ -154,7 +154,6 @@ final class PgRecoverCommand extends ChangeCommand {
         if (empty) {
             return text.append("  volumes that lose what they have in it, and read zeroes there: ")
                     .append(view.volumes().isEmpty() ? "none" : String.join(", ", view.volumes()))
-                    .append("\n ")
                     .toString();
         }
         text.append("  newest entry that anybody is known to have had: ")
@@ -163,8 +162,7 @@ final class PgRecoverCommand extends ChangeCommand {
                 .append(view.missingEntries())
                 .append(", less what its log holds; nobody may be left to tell of more\n")
                 .append("  volumes that use it, to be checked afterwards: ")
-                .append(view.volumes().isEmpty() ? "none" : String.join(", ", view.volumes()))
-                .append("\n ");
+                .append(view.volumes().isEmpty() ? "none" : String.join(", ", view.volumes()));
         return text.toString();
     }
 
@@ -182,7 +180,7 @@ final class PgRecoverCommand extends ChangeCommand {
         if (!yes) {
             confirm(
                     "This will "
-                            + what.stripTrailing()
+                            + what
                             + (empty
                                     ? "\nAll that was in it is lost."
                                     : "\nWhat only the lost replicas had is lost."),

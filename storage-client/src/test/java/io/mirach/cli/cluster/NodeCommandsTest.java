@@ -93,7 +93,7 @@ class NodeCommandsTest extends CliOnFakeServer {
                                 0,
                                 "node node-4 is empty; remove it with 'mirach node remove"
                                         + " node-4'\n",
-                                "1 replicas left: pg1 to node-2\n"));
+                                "1 replica left: pg1 to node-2\n"));
         assertThat(body(0)).isEqualTo("{\"state\":\"DRAINING\",\"maintenanceMs\":null}");
     }
 
@@ -137,7 +137,7 @@ class NodeCommandsTest extends CliOnFakeServer {
                         new CliRun(
                                 0,
                                 "node node-4 may be away for 30 min\n",
-                                "node node-4 still leads 1 groups\n"));
+                                "node node-4 still leads 1 group\n"));
         assertThat(body(1)).isEqualTo("{\"state\":null,\"maintenanceMs\":1800000}");
     }
 
@@ -155,7 +155,7 @@ class NodeCommandsTest extends CliOnFakeServer {
     void canLoseAnswersByItsExitCode() {
         server.on("GET /v1/nodes/node-4/loss", SAFE).on("GET /v1/nodes/node-4/loss", UNSAFE);
         assertThat(run("can-lose", "node-4"))
-                .isEqualTo(new CliRun(0, "yes: all of its 1 groups are served without it\n", ""));
+                .isEqualTo(new CliRun(0, "yes: its only group is served without it\n", ""));
         CliRun no = run("can-lose", "node-4");
         assertThat(no.exitCode()).isEqualTo(ExitCode.REFUSED.number());
         assertThat(no.out()).isEqualTo("no: pg1 would have 1 current members up, and needs 2\n");

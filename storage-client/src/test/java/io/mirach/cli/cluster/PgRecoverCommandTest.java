@@ -58,8 +58,7 @@ class PgRecoverCommandTest extends CliOnFakeServer {
                 .contains("would recover pg3 from the replica on node-1")
                 .contains("node-2: not heard for 70 s, applied entry 97")
                 .contains("known to be missing: 7")
-                .contains("db, vm1")
-                .contains("nothing is changed");
+                .contains("db, vm1; nothing is changed");
         assertThat(server.received()).hasSize(1);
     }
 
