@@ -5,7 +5,6 @@ import io.mirach.nbd.ExportCatalog;
 import io.mirach.nbd.ExportDescription;
 import io.mirach.nbd.NbdExport;
 import io.netty.buffer.ByteBuf;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
@@ -122,8 +121,8 @@ public class NbdSessionBenchmark {
         }
 
         @Override
-        public Iterator<ExportDescription> list() {
-            return List.of(description()).iterator();
+        public CompletableFuture<ExportCatalog.Page> list(String after) {
+            return ExportCatalog.Page.only(List.of(description()).iterator());
         }
 
         @Override

@@ -11,7 +11,6 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -46,8 +45,8 @@ final class MemoryExport implements ExportCatalog, AttachedVolume {
     }
 
     @Override
-    public Iterator<ExportDescription> list() {
-        return List.of(description()).iterator();
+    public CompletableFuture<ExportCatalog.Page> list(String after) {
+        return ExportCatalog.Page.only(List.of(description()).iterator());
     }
 
     @Override
