@@ -384,10 +384,14 @@ final class RecoveryAdmin {
                                             .map(this::replica)
                                             .map(r -> r.node() + ": " + r.state())
                                             .toList()),
-                    "bring a node with a replica back, or restore its disk; if all are gone for"
-                            + " good: mirach pg recover "
-                            + name
-                            + " --empty --dry-run");
+                    from.isPresent()
+                            ? "see which replica can be used: mirach pg recover "
+                                    + name
+                                    + " --dry-run"
+                            : "bring a node with a replica back, or restore its disk; if all are gone for"
+                                    + " good: mirach pg recover "
+                                    + name
+                                    + " --empty --dry-run");
         }
         Optional<GroupRecovery> underWay =
                 group.recovery().filter(r -> group.state() == PlacementGroup.State.RECOVERING);

@@ -126,7 +126,11 @@ final class NodeChanges {
             return MetaTransition.refuse(
                     state,
                     ErrorCode.CONFLICT,
-                    "node '" + name + "' holds " + replicas + " replicas",
+                    "node '"
+                            + name
+                            + "' holds "
+                            + replicas
+                            + (replicas == 1 ? " replica" : " replicas"),
                     "mirach node drain " + name);
         }
         return MetaTransition.to(state, ImageEdit.removeNode(image, name));

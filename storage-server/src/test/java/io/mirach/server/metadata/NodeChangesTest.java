@@ -154,7 +154,7 @@ class NodeChangesTest {
     void nodeThatHoldsAReplicaIsNotRemoved() {
         addFourth();
         log(move(1, FROM, TO));
-        assertRefused(new NodeCommand.RemoveNode("node-4"), ErrorCode.CONFLICT, "holds 1 replicas");
+        assertRefused(new NodeCommand.RemoveNode("node-4"), ErrorCode.CONFLICT, "holds 1 replica");
         log(new GroupCommand.EndMove(PG_1, 2, false));
         log(new NodeCommand.RemoveNode("node-4"));
         assertThat(image().nodes()).doesNotContainKey("node-4");
