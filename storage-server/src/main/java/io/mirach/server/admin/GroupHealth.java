@@ -7,6 +7,7 @@ import io.mirach.raft.ReplicaStatus;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -64,21 +65,21 @@ final class GroupHealth {
         judgeServing(all, PgView.Condition.CREATING);
         all.forEach(this::judgeRecovery);
         all.forEach(this::judgeScrub);
-        for (NodeSummary node : nodes) {
-            Map<String, List<Troubled>> troubles = new TreeMap<>();
-            for (PgView pg : all) {
-                for (PgView.Member member : pg.members()) {
-                    if (member.node().equals(node.name())) {
-                        trouble(pg, member)
-                                .ifPresent(
-                                        code ->
-                                                troubles.computeIfAbsent(
-                                                                code, c -> new ArrayList<>())
-                                                        .add(new Troubled(pg, member)));
-                    }
-                }
+        Map<String, Map<String, List<Troubled>>> byNode = new HashMap<>();
+        for (PgView pg : all) {
+            for (PgView.Member member : pg.members()) {
+                trouble(pg, member)
+                        .ifPresent(
+                                code ->
+                                        byNode.computeIfAbsent(
+                                                        member.node(), node -> new TreeMap<>())
+                                                .computeIfAbsent(code, c -> new ArrayList<>())
+                                                .add(new Troubled(pg, member)));
             }
-            troubles.forEach((code, replicas) -> judgeReplicas(code, replicas, node));
+        }
+        for (NodeSummary node : nodes) {
+            byNode.getOrDefault(node.name(), Map.of())
+                    .forEach((code, replicas) -> judgeReplicas(code, replicas, node));
         }
     }
 

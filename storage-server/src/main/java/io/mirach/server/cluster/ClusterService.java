@@ -57,8 +57,9 @@ public final class ClusterService {
     // Below what clients wait for an attachment, so that they learn the reason.
     private static final long SETTLE_TIMEOUT_MS = 55_000;
     private static final int MAX_NAME_CHARS = 255;
-    // Each node is told of all others each second. So often at most is that table made.
+    // How often the table of all nodes is made at most, and to how many quiet nodes it goes.
     private static final int SEEN_PER_SECOND = 10;
+    private static final int TOLD_PER_SECOND = 32;
 
     /** Longer than any migration should take. */
     public static final long MAX_MIGRATION_WINDOW_MS = 3_600_000;
@@ -341,7 +342,8 @@ public final class ClusterService {
         ClusterImage image = map.image();
         changed(image, heartbeat.node(), this::mayMove)
                 .ifPresent(change -> update(image.nodes().get(heartbeat.node().name()), change));
-        Map<String, Long> lastSeenMs = lastSeenMs(image);
+        Map<String, Long> lastSeenMs =
+                isToldOfOthers(heartbeat, image) ? lastSeenMs(image) : Map.of();
         // Nodes serve by the version that it says: one that leads no more must not say an old one.
         return meta.ready()
                 .thenApply(
@@ -353,6 +355,18 @@ public final class ClusterService {
                                         lastSeenMs,
                                         OptionalInt.of(meta.state().level().required()),
                                         stamp));
+    }
+
+    /**
+     * Nodes only log and show who else is up. In a large cluster, those with short heartbeats are
+     * told in turn.
+     */
+    private boolean isToldOfOthers(NodeHeartbeat heartbeat, ClusterImage image) {
+        return !heartbeat.isShort()
+                || Math.floorMod(
+                                clock.millis() / 1000 + heartbeat.node().name().hashCode(),
+                                1 + image.nodes().size() / TOLD_PER_SECOND)
+                        == 0;
     }
 
     private synchronized Map<String, Long> lastSeenMs(ClusterImage image) {

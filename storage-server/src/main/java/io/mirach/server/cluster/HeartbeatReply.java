@@ -10,7 +10,8 @@ import java.util.OptionalInt;
  *
  * @param leader the meta leader's node
  * @param leaderHttpAddress where it serves the admin API
- * @param lastSeenMs by node name: milliseconds since its last heartbeat
+ * @param lastSeenMs by node name: milliseconds since its last heartbeat; empty if it is not told
+ *     this time
  * @param requiredLevel what nodes must note in their data dirs; empty for 0
  * @param stamp of the reports that the leader has, and that the next heartbeat may leave out
  */
@@ -25,5 +26,18 @@ public record HeartbeatReply(
         Objects.requireNonNull(leader, "leader");
         Objects.requireNonNull(leaderHttpAddress, "leaderHttpAddress");
         lastSeenMs = Map.copyOf(lastSeenMs);
+    }
+
+    /** With the nodes of an earlier reply, if this one tells of none. */
+    public HeartbeatReply after(HeartbeatReply earlier) {
+        return lastSeenMs.isEmpty()
+                ? new HeartbeatReply(
+                        leader,
+                        leaderHttpAddress,
+                        mapVersion,
+                        earlier.lastSeenMs,
+                        requiredLevel,
+                        stamp)
+                : this;
     }
 }

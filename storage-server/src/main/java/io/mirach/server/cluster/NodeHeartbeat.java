@@ -50,7 +50,7 @@ public record NodeHeartbeat(
      * With the replicas that were left out; empty if they are not those of the heartbeat before.
      */
     Optional<NodeHeartbeat> completedBy(Optional<NodeHeartbeat> before) {
-        if (reports.filter(Reports::leftOut).isEmpty()) {
+        if (!isShort()) {
             return Optional.of(this);
         }
         return before.filter(last -> last.stamp().equals(stamp()))
@@ -58,6 +58,10 @@ public record NodeHeartbeat(
                         last ->
                                 new NodeHeartbeat(
                                         node, dirs, last.replicas, backfills, levels, reports));
+    }
+
+    boolean isShort() {
+        return reports.filter(Reports::leftOut).isPresent();
     }
 
     Optional<Long> stamp() {

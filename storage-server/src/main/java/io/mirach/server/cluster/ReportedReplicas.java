@@ -41,7 +41,7 @@ public final class ReportedReplicas {
     /** Returns whether the heartbeat has counted. A short one does not at a new leader. */
     public synchronized boolean answered(NodeHeartbeat sent, HeartbeatReply reply) {
         known = reply.stamp().equals(Optional.of(stamp));
-        return reply.stamp().isPresent() || !sent.reports().orElseThrow().leftOut();
+        return reply.stamp().isPresent() || !sent.isShort();
     }
 
     private static NodeHeartbeat.ReplicaReport steady(NodeHeartbeat.ReplicaReport report) {

@@ -175,6 +175,7 @@ final class Heartbeats {
 
     private CompletableFuture<HeartbeatReply> send(NodeHeartbeat heartbeat, Duration deadline) {
         return meta.call(Opcode.HEARTBEAT, heartbeat, deadline)
-                .thenApply(body -> JsonBody.decode(body, HeartbeatReply.class));
+                .thenApply(body -> JsonBody.decode(body, HeartbeatReply.class))
+                .thenApply(reply -> lastAnswer().map(reply::after).orElse(reply));
     }
 }

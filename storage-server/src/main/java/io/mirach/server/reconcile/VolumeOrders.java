@@ -11,6 +11,7 @@ import io.mirach.protocol.cluster.GroupOrder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 
 /** What placement groups are told of a volume's layers. Pure. */
 public final class VolumeOrders {
@@ -38,7 +39,7 @@ public final class VolumeOrders {
             orders.add(GroupOrder.SealLayer.of(group, volume.id(), seal));
         }
         if (!volume.snapshots().isEmpty()) {
-            orders.add(keeping(volume, group, List.of()));
+            orders.add(keeping(volume, List.of()).apply(group));
         }
         sizing(volume, group).ifPresent(orders::add);
         return orders;
@@ -62,15 +63,15 @@ public final class VolumeOrders {
      * is taken later is not touched, whenever this arrives: it has the head's number, or a higher
      * one.
      */
-    public static GroupOrder keeping(Volume volume, PlacementGroupId group, List<Long> except) {
-        return new GroupOrder.KeepSnapshots(
-                group,
-                volume.id(),
-                volume.head().value() - 1,
-                volume.snapshots().stream()
-                        .map(Snapshot::id)
-                        .filter(id -> !except.contains(id))
-                        .toList());
+    public static Function<PlacementGroupId, GroupOrder> keeping(Volume volume, List<Long> except) {
+        List<Long> kept =
+                List.copyOf(
+                        volume.snapshots().stream()
+                                .map(Snapshot::id)
+                                .filter(id -> !except.contains(id))
+                                .toList());
+        return group ->
+                new GroupOrder.KeepSnapshots(group, volume.id(), volume.head().value() - 1, kept);
     }
 
     private static List<Integer> slotsOf(Volume volume, PlacementGroupId group) {

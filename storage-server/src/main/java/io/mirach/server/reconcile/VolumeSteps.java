@@ -120,8 +120,7 @@ public final class VolumeSteps implements VolumeStep.Taker<CompletableFuture<Voi
         Volume volume = step.volume();
         List<Long> snapshots = step.snapshots();
         return orderGroups(
-                        volume,
-                        group -> groupOrders.log(VolumeOrders.keeping(volume, group, snapshots)))
+                        volume, VolumeOrders.keeping(volume, snapshots).andThen(groupOrders::log))
                 .thenCompose(
                         done ->
                                 log(

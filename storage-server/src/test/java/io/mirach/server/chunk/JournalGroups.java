@@ -113,7 +113,7 @@ final class JournalGroups implements AutoCloseable {
                                         pg -> GroupOrder.SealLayer.of(pg, volume.id(), sealing)));
         List<Long> unneeded = map.unneededSnapshots(volume);
         if (!unneeded.isEmpty()) {
-            toEachGroup(orders, pg -> VolumeOrders.keeping(volume, pg, unneeded));
+            toEachGroup(orders, pg -> VolumeOrders.keeping(volume, unneeded).apply(pg));
         }
         return orders;
     }

@@ -193,7 +193,7 @@ class MissedOrdersModelTest {
             Volume now = image().volumes().get(id);
             List<Long> unneeded = image().unneededSnapshots(now);
             if (!unneeded.isEmpty()) {
-                tell(VolumeOrders.keeping(now, PG, unneeded));
+                tell(VolumeOrders.keeping(now, unneeded).apply(PG));
                 log(new SnapshotCommand.SnapshotsForgotten(id, unneeded));
             }
             write(complete, now);
