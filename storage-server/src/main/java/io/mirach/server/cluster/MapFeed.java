@@ -1,6 +1,7 @@
 package io.mirach.server.cluster;
 
 import io.mirach.model.ClusterImage;
+import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -9,6 +10,7 @@ import io.mirach.protocol.cluster.GetMap;
 import io.mirach.protocol.cluster.MapPart;
 import io.mirach.protocol.cluster.MapScope;
 import io.mirach.protocol.cluster.MapUpdate;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -156,15 +158,17 @@ final class MapFeed {
         if (version <= request.knownVersion() || version == 0) {
             return new MapUpdate(version, Optional.empty(), Optional.empty());
         }
-        if (image.volumes().size() + image.volumes().use().snapshots() > MAX_RECORDS_SENT_WHOLE) {
+        Optional<ClusterDelta> delta = known.map(base -> ClusterDelta.between(base, image));
+        Collection<Volume> sent =
+                delta.isPresent() ? delta.get().volumes() : image.volumes().values();
+        if (sent.stream().mapToLong(volume -> 1 + volume.snapshots().size()).sum()
+                > MAX_RECORDS_SENT_WHOLE) {
             throw new MirachException(
                             ErrorCode.FRAME_TOO_LARGE,
                             "the cluster map is too large to be sent whole")
                     .withRemedy("install this release everywhere, then: mirach cluster upgrade");
         }
         return new MapUpdate(
-                version,
-                known.isEmpty() ? Optional.of(image) : Optional.empty(),
-                known.map(base -> ClusterDelta.between(base, image)));
+                version, known.isEmpty() ? Optional.of(image) : Optional.empty(), delta);
     }
 }
