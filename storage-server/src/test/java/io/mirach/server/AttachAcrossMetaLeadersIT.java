@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.mirach.admin.CreateSnapshotRequest;
 import io.mirach.admin.CreateVolumeRequest;
 import io.mirach.admin.PgView;
 import io.mirach.client.AttachOptions;
@@ -16,6 +17,7 @@ import io.mirach.model.Epoch;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Replica;
+import io.mirach.model.SnapshotName;
 import io.mirach.model.Volume;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -63,6 +65,9 @@ class AttachAcrossMetaLeadersIT {
             MirachClient first = cluster.client("gw-1");
             MirachClient second = cluster.client("gw-2");
             AttachedVolume before = attach(first, AttachOptions.of(Mode.READ_WRITE));
+            // So that the second client follows the volume before it asks for it.
+            cluster.admin().createSnapshot("vm", new CreateSnapshotRequest("watched"));
+            second.openSnapshot(new SnapshotName("vm", "watched")).get(60, TimeUnit.SECONDS);
             Volume volume = second.image().volumeNamed("vm").orElseThrow();
             second.onImage(image -> observe(image, volume));
 
