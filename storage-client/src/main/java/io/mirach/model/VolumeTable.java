@@ -106,12 +106,6 @@ public final class VolumeTable extends IdTable<VolumeId, Volume> {
         return useOfProjects.getOrDefault(project, Project.Use.NONE);
     }
 
-    /** Of all projects together. */
-    public Project.Use use() {
-        return useOfProjects.values().stream()
-                .reduce(Project.Use.NONE, (sum, use) -> sum.plus(use, 1));
-    }
-
     /** How many slots of volumes lie in a group. */
     public int slotsIn(PlacementGroupId group) {
         return slotsOfGroups.getOrDefault(group, 0);

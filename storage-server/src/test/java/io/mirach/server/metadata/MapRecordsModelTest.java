@@ -8,6 +8,7 @@ import io.mirach.model.Origin;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
+import io.mirach.model.VolumeLabels;
 import io.mirach.raft.LogPosition;
 import io.mirach.server.Seeds;
 import io.mirach.server.placement.WholePlan;
@@ -74,7 +75,7 @@ class MapRecordsModelTest {
                 .isEqualTo(all.stream().sorted(Comparator.comparing(Volume::name)).toList());
         assertThat(image.volumes().beingSealed().toList())
                 .isEqualTo(all.stream().filter(volume -> volume.sealing().isPresent()).toList());
-        assertThat(image.volumes().use().snapshots())
+        assertThat(image.volumes().useOf(VolumeLabels.DEFAULT_PROJECT).snapshots())
                 .isEqualTo(
                         all.stream()
                                 .filter(Volume::exists)

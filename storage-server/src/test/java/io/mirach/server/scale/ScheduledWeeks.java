@@ -10,6 +10,7 @@ import io.mirach.admin.StatusView;
 import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeLabels;
 import io.mirach.model.VolumeTable;
 import io.mirach.server.metadata.BusyMap;
 import io.mirach.server.metadata.MetaState;
@@ -51,7 +52,10 @@ public final class ScheduledWeeks {
             print(
                     "snapshots",
                     (double)
-                            cluster.seed(state -> aged(state, volumes)).volumes().use().snapshots(),
+                            cluster.seed(state -> aged(state, volumes))
+                                    .volumes()
+                                    .useOf(VolumeLabels.DEFAULT_PROJECT)
+                                    .snapshots(),
                     "");
             cluster.startNodes();
             until(
