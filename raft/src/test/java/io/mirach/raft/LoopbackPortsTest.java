@@ -24,6 +24,8 @@ class LoopbackPortsTest {
 
     @Test
     void portsThatAreTakenAreLeftOut() throws IOException {
+        // The rest of a block, so that the next ones are of one block.
+        LoopbackPorts.findFree(199);
         int before = LoopbackPorts.findFree(1);
         try (ServerSocket taken =
                 new ServerSocket(before + 2, 1, InetAddress.getLoopbackAddress())) {
