@@ -46,6 +46,7 @@ final class ClusterClient implements MirachClient {
     private static final Duration REGISTER_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration RENEW_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration NEWEST_MAP_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration LEADER_SEARCH = Duration.ofSeconds(2);
 
     private final MirachClientConfig config;
     private final EventLoops loops;
@@ -107,14 +108,19 @@ final class ClusterClient implements MirachClient {
     @Override
     public CompletableFuture<ClusterImage> newestImage(MapScope also) {
         // As patient as an attachment, which begins with this.
+        return leadersImage(also, config.attachTimeout());
+    }
+
+    @Override
+    public CompletableFuture<ClusterImage> recentImage(MapScope also) {
+        return leadersImage(also, LEADER_SEARCH)
+                .exceptionallyCompose(unled -> map.ofAnyMember(also));
+    }
+
+    private CompletableFuture<ClusterImage> leadersImage(MapScope also, Duration deadline) {
         return map.newest(
                 also,
-                request ->
-                        meta(
-                                Opcode.GET_MAP,
-                                request.toLeader(),
-                                config.attachTimeout(),
-                                NEWEST_MAP_TIMEOUT));
+                request -> meta(Opcode.GET_MAP, request.toLeader(), deadline, NEWEST_MAP_TIMEOUT));
     }
 
     @Override

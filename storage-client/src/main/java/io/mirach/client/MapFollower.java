@@ -10,6 +10,7 @@ import io.mirach.protocol.cluster.GetMap;
 import io.mirach.protocol.cluster.MapScope;
 import io.netty.buffer.ByteBuf;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -32,8 +33,8 @@ import org.slf4j.LoggerFactory;
  * Follows the topology, and the volumes that a client uses, by long polls at one member of the meta
  * group after another: a node that died, or lags, is not followed for long. Listeners are called on
  * its one thread, so that neither large maps nor slow listeners hold up an event loop. {@link
- * #image}, {@link #refresh}, {@link #onImage}, {@link #await} and {@link #newest} may be used by
- * any thread; all else is confined to the map thread.
+ * #image}, {@link #refresh}, {@link #onImage}, {@link #await}, {@link #newest} and {@link
+ * #ofAnyMember} may be used by any thread; all else is confined to the map thread.
  */
 final class MapFollower implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MapFollower.class);
@@ -160,6 +161,28 @@ final class MapFollower implements AutoCloseable {
         CompletableFuture<ClusterImage> result = await(never -> false);
         execute(() -> askLeader(also, new MapPoll(leader, thread), result));
         return result;
+    }
+
+    /** Completes with the map of the first member that answers, or with the one here. */
+    CompletableFuture<ClusterImage> ofAnyMember(MapScope also) {
+        CompletableFuture<ClusterImage> result = await(never -> false);
+        execute(() -> askMembers(also, result));
+        return result;
+    }
+
+    private void askMembers(MapScope also, CompletableFuture<ClusterImage> result) {
+        List<CompletableFuture<Void>> asked = new ArrayList<>();
+        for (String member : image().metaAddresses()) {
+            asked.add(
+                    MapPoll.at(member, connections, thread)
+                            .part(known, wanted.get().and(also), Duration.ZERO)
+                            .thenAccept(
+                                    answer ->
+                                            answer.map(MapPoll.Known::image)
+                                                    .ifPresent(result::complete)));
+        }
+        CompletableFuture.allOf(asked.toArray(CompletableFuture[]::new))
+                .whenComplete((all, failure) -> result.complete(image()));
     }
 
     private void askLeader(MapScope also, MapPoll leader, CompletableFuture<ClusterImage> result) {

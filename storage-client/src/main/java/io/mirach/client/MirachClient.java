@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * A consuming host's way into one cluster: follows the cluster map, attaches volumes. Thread-safe;
@@ -33,6 +34,25 @@ public interface MirachClient extends AutoCloseable {
      * @param also volumes that the result has beside those of {@link #image}
      */
     CompletableFuture<ClusterImage> newestImage(MapScope also);
+
+    /**
+     * As {@link #newestImage}, but without need of a meta leader. If none answers soon, it is the
+     * map of any member of the meta group, and otherwise {@link #image}.
+     */
+    CompletableFuture<ClusterImage> recentImage(MapScope also);
+
+    /** Searches a map that has the volume of that name. Only the meta leader can say "nothing". */
+    default <T> CompletableFuture<Optional<T>> lookUp(
+            String volume, Function<ClusterImage, Optional<T>> search) {
+        MapScope scope = MapScope.ofName(volume);
+        return recentImage(scope)
+                .thenApply(search)
+                .thenCompose(
+                        found ->
+                                found.isPresent()
+                                        ? CompletableFuture.completedFuture(found)
+                                        : newestImage(scope).thenApply(search));
+    }
 
     /**
      * Calls {@code listener} with the current map and with each newer one, on one thread; close to

@@ -147,7 +147,7 @@ final class GatewayExports implements ExportCatalog {
         // The map here has what is ordered, and none of the others.
         CompletableFuture<ClusterImage> map =
                 autoAttach
-                        ? client.newestImage(MapScope.ofPage(after))
+                        ? client.recentImage(MapScope.ofPage(after))
                         : CompletableFuture.completedFuture(client.image());
         return map.thenApply(
                 image -> {
@@ -190,7 +190,7 @@ final class GatewayExports implements ExportCatalog {
 
     /**
      * What {@code view} makes of the offered volume of that name. A name that is not known here is
-     * looked up at the meta leader.
+     * looked up.
      */
     private <T> CompletableFuture<Optional<T>> find(
             String name, BiFunction<ClusterImage, Volume, T> view) {
@@ -198,8 +198,7 @@ final class GatewayExports implements ExportCatalog {
         if (known.isPresent() || !VolumeName.isValid(name)) {
             return CompletableFuture.completedFuture(known);
         }
-        return client.newestImage(MapScope.ofName(name))
-                .thenApply(image -> findIn(image, name, view));
+        return client.lookUp(name, image -> findIn(image, name, view));
     }
 
     private <T> Optional<T> findIn(

@@ -12,7 +12,6 @@ import io.mirach.nbd.NbdExport;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
-import io.mirach.protocol.cluster.MapScope;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -61,14 +60,13 @@ final class SnapshotExports {
                                 .comparableWith(bitmaps(volume, s -> s.id() != snapshot.id())));
     }
 
-    /** A snapshot that is not known here is looked up at the meta leader. */
+    /** A snapshot that is not known here is looked up. */
     private CompletableFuture<Optional<ExportDescription>> find(
             SnapshotName name, BiFunction<Volume, Snapshot, ExportDescription> view) {
         Optional<ExportDescription> known = findIn(client.image(), name, view);
         return known.isPresent()
                 ? CompletableFuture.completedFuture(known)
-                : client.newestImage(MapScope.ofName(name.volume()))
-                        .thenApply(image -> findIn(image, name, view));
+                : client.lookUp(name.volume(), image -> findIn(image, name, view));
     }
 
     private Optional<ExportDescription> findIn(

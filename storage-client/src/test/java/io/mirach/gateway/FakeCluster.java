@@ -237,6 +237,11 @@ final class FakeCluster implements MirachClient {
     }
 
     @Override
+    public CompletableFuture<ClusterImage> recentImage(MapScope also) {
+        return newestImage(also).exceptionally(unled -> image());
+    }
+
+    @Override
     public AutoCloseable onImage(Consumer<ClusterImage> listener) {
         listeners.add(listener);
         listener.accept(image());

@@ -150,6 +150,36 @@ class MapInPartsIT {
     }
 
     @Test
+    void aVolumeThatIsNotFollowedIsFoundWithoutAMetaLeader() throws Exception {
+        create("idle");
+        MirachClient client = cluster.client("asker");
+        int leader = cluster.indexOf(cluster.admin().cluster().metaLeader().orElseThrow());
+        int[] followers = IntStream.range(0, 4).filter(i -> i != leader && i != outsider).toArray();
+        IntStream.of(followers).forEach(cluster::stop);
+        try {
+            await().atMost(SOON)
+                    .until(
+                            () ->
+                                    cluster.admin(leader)
+                                            .cluster()
+                                            .metaLeader()
+                                            .filter(cluster.name(leader)::equals)
+                                            .isEmpty());
+
+            assertThat(client.image().volumeNamed("idle")).isEmpty();
+            assertThat(client.lookUp("idle", image -> image.volumeNamed("idle")).join())
+                    .isPresent();
+            assertThat(client.recentImage(MapScope.ofPage("")).join().volumeNamed("idle"))
+                    .isPresent();
+        } finally {
+            for (int follower : followers) {
+                cluster.start(follower);
+            }
+            cluster.awaitHealthy();
+        }
+    }
+
+    @Test
     void thePagesOfEachListAreTheWholeList() throws Exception {
         for (String name : List.of("c", "a", "b")) {
             create(name);
