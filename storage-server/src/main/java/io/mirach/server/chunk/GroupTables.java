@@ -16,13 +16,13 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.pcollections.PMap;
 import org.pcollections.TreePMap;
@@ -60,7 +60,7 @@ final class GroupTables {
                             .edited(
                                     id,
                                     none ->
-                                            new VolumeLayers(
+                                            VolumeLayers.of(
                                                     id, layers.getOrDefault(id, List.of()), named));
         }
         for (AdmissionRecord admission : stored.admissions()) {
@@ -229,9 +229,7 @@ final class GroupTables {
 
     /** With another snapshot of a volume that is known. */
     GroupTables with(SnapshotRecord snapshot) {
-        return edited(
-                snapshot.volume(),
-                own -> volumes.get(snapshot.volume()).withSnapshot(snapshot).layers());
+        return edited(snapshot.volume(), own -> own.with(snapshot));
     }
 
     /** With a volume's record and layers replaced or added. */
@@ -326,20 +324,17 @@ final class GroupTables {
     }
 
     private LayerChain walk(VolumeState owner, LayerId top) {
-        Set<LayerId> chain = new LinkedHashSet<>();
-        VolumeLayers at = owner.layers();
-        Optional<LayerId> next = Optional.of(top);
+        LongStream.Builder chain = LongStream.builder();
+        Set<LayerId> entered = new HashSet<>();
+        Optional<LayerId> next = owner.layers().descend(top, chain);
         while (next.isPresent()) {
             LayerId layer = next.get();
-            if (!chain.add(layer)) {
+            if (!entered.add(layer)) {
                 throw broken(layer);
             }
-            if (at.layer(layer).isEmpty()) {
-                at = ownerOf(layer).orElseThrow(() -> broken(layer)).layers();
-            }
-            next = at.layer(layer).orElseThrow().parent();
+            next = ownerOf(layer).orElseThrow(() -> broken(layer)).layers().descend(layer, chain);
         }
-        return LayerChain.of(chain.stream().mapToLong(LayerId::value));
+        return LayerChain.of(chain.build());
     }
 
     private static IllegalStateException broken(LayerId layer) {

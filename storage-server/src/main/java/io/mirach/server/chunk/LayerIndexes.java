@@ -1,7 +1,6 @@
 package io.mirach.server.chunk;
 
 import io.mirach.model.VolumeId;
-import java.util.Arrays;
 
 /**
  * Finds the volumes of a group that have to do with a layer or snapshot. All of it follows from
@@ -26,15 +25,11 @@ record LayerIndexes(PairSet owners, PairSet clones, PairSet movedSnapshots, Pair
 
     private static PairSet changed(PairSet index, VolumeId volume, long[] before, long[] after) {
         PairSet next = index;
-        for (long key : before) {
-            if (Arrays.binarySearch(after, key) < 0) {
-                next = next.minus(key, volume.value());
-            }
+        for (long key : LongColumns.minus(before, after)) {
+            next = next.minus(key, volume.value());
         }
-        for (long key : after) {
-            if (Arrays.binarySearch(before, key) < 0) {
-                next = next.plus(key, volume.value());
-            }
+        for (long key : LongColumns.minus(after, before)) {
+            next = next.plus(key, volume.value());
         }
         return next;
     }

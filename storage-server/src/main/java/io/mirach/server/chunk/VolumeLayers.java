@@ -3,6 +3,7 @@ package io.mirach.server.chunk;
 import io.mirach.model.LayerId;
 import io.mirach.model.VolumeId;
 import io.mirach.server.store.format.LayerRecord;
+import io.mirach.server.store.format.SnapshotRecord;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
@@ -10,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -32,25 +34,46 @@ final class VolumeLayers {
     private final long[] snapshots;
     private final long[] holders;
 
-    VolumeLayers(VolumeId volume, Collection<LayerRecord> records, Map<Long, LayerId> named) {
+    private VolumeLayers(
+            VolumeId volume,
+            long[] layers,
+            long[] parents,
+            Map<LayerId, LayerRecord> active,
+            long[] snapshots,
+            long[] holders) {
+        this.volume = volume;
+        this.layers = layers;
+        this.parents = parents;
+        this.active = active;
+        this.snapshots = snapshots;
+        this.holders = holders;
+    }
+
+    static VolumeLayers of(
+            VolumeId volume, Collection<LayerRecord> records, Map<Long, LayerId> named) {
         List<LayerRecord> sorted =
                 records.stream().sorted(Comparator.comparing(LayerRecord::layer)).toList();
-        this.volume = volume;
-        this.layers = sorted.stream().mapToLong(layer -> layer.layer().value()).toArray();
-        this.parents =
-                sorted.stream()
-                        .mapToLong(layer -> layer.parent().map(LayerId::value).orElse(NO_PARENT))
-                        .toArray();
-        this.active =
-                sorted.stream()
-                        .filter(layer -> !layer.sealed() || layer.work().isPresent())
-                        .collect(Collectors.toUnmodifiableMap(LayerRecord::layer, layer -> layer));
-        this.snapshots = named.keySet().stream().mapToLong(Long::longValue).sorted().toArray();
-        this.holders = Arrays.stream(snapshots).map(id -> named.get(id).value()).toArray();
+        return new VolumeLayers(
+                        volume,
+                        sorted.stream().mapToLong(layer -> layer.layer().value()).toArray(),
+                        sorted.stream().mapToLong(VolumeLayers::parentOf).toArray(),
+                        activeOf(sorted.stream()),
+                        new long[0],
+                        new long[0])
+                .withSnapshots(named);
     }
 
     static VolumeLayers none(VolumeId volume) {
-        return new VolumeLayers(volume, List.of(), Map.of());
+        return of(volume, List.of(), Map.of());
+    }
+
+    private static long parentOf(LayerRecord layer) {
+        return layer.parent().map(LayerId::value).orElse(NO_PARENT);
+    }
+
+    private static Map<LayerId, LayerRecord> activeOf(Stream<LayerRecord> records) {
+        return records.filter(layer -> !layer.sealed() || layer.work().isPresent())
+                .collect(Collectors.toUnmodifiableMap(LayerRecord::layer, layer -> layer));
     }
 
     Optional<LayerRecord> layer(LayerId layer) {
@@ -75,6 +98,27 @@ final class VolumeLayers {
                                 ? Optional.empty()
                                 : Optional.of(new LayerId(parents[at])),
                         true);
+    }
+
+    /**
+     * Adds a layer and this volume's below it to a chain.
+     *
+     * @return the first layer on the way that is not this volume's, if any
+     */
+    Optional<LayerId> descend(LayerId top, LongConsumer chain) {
+        long next = top.value();
+        for (int steps = 0; next != NO_PARENT; steps++) {
+            int at = Arrays.binarySearch(layers, next);
+            if (at < 0) {
+                return Optional.of(new LayerId(next));
+            }
+            if (steps == layers.length) {
+                throw new IllegalStateException("broken chain of layers at " + top);
+            }
+            chain.accept(next);
+            next = parents[at];
+        }
+        return Optional.empty();
     }
 
     /** Those of this volume that rest on a layer. */
@@ -107,27 +151,57 @@ final class VolumeLayers {
     }
 
     VolumeLayers withSnapshots(Map<Long, LayerId> named) {
-        return new VolumeLayers(volume, all().toList(), named);
+        long[] ids = named.keySet().stream().mapToLong(Long::longValue).sorted().toArray();
+        return new VolumeLayers(
+                volume,
+                layers,
+                parents,
+                active,
+                ids,
+                Arrays.stream(ids).map(id -> named.get(id).value()).toArray());
+    }
+
+    /** With a snapshot replaced or added. */
+    VolumeLayers with(SnapshotRecord snapshot) {
+        int found = Arrays.binarySearch(snapshots, snapshot.snapshotId());
+        return new VolumeLayers(
+                volume,
+                layers,
+                parents,
+                active,
+                LongColumns.put(snapshots, found, snapshot.snapshotId()),
+                LongColumns.put(holders, found, snapshot.layer().value()));
     }
 
     /** With a layer replaced or added. */
     VolumeLayers with(LayerRecord changed) {
+        int found = Arrays.binarySearch(layers, changed.layer().value());
         return new VolumeLayers(
                 volume,
-                Stream.concat(but(changed.layer()), Stream.of(changed)).toList(),
-                snapshots());
+                LongColumns.put(layers, found, changed.layer().value()),
+                LongColumns.put(parents, found, parentOf(changed)),
+                activeOf(Stream.concat(activeBut(changed.layer()), Stream.of(changed))),
+                snapshots,
+                holders);
     }
 
+    /** Without one of its layers. */
     VolumeLayers without(LayerId layer) {
-        return new VolumeLayers(volume, but(layer).toList(), snapshots());
+        int at = Arrays.binarySearch(layers, layer.value());
+        return new VolumeLayers(
+                volume,
+                LongColumns.remove(layers, at),
+                LongColumns.remove(parents, at),
+                activeOf(activeBut(layer)),
+                snapshots,
+                holders);
     }
 
-    private Stream<LayerRecord> but(LayerId layer) {
-        return all().filter(other -> !other.layer().equals(layer));
+    private Stream<LayerRecord> activeBut(LayerId layer) {
+        return active.values().stream().filter(other -> !other.layer().equals(layer));
     }
 
-    // ---- What the indexes of a group have of this volume; each ascending, and not to be changed
-    // ----
+    // ---- For the indexes of a group; each ascending, and not to be changed ----
 
     long[] ids() {
         return layers;
@@ -135,31 +209,24 @@ final class VolumeLayers {
 
     /** Layers of other volumes that these rest on. */
     long[] foreignParents() {
-        return Arrays.stream(parents)
-                .filter(parent -> parent != NO_PARENT && !has(parent))
-                .sorted()
-                .toArray();
+        return LongColumns.minus(
+                LongColumns.minus(LongColumns.sorted(parents), layers), new long[] {NO_PARENT});
     }
 
     /** Snapshots that are not found by the layer of their number, since that was merged away. */
     long[] movedSnapshots() {
-        return Arrays.stream(snapshots).filter(id -> !has(id)).toArray();
+        return LongColumns.minus(snapshots, layers);
     }
 
     /** Layers that nobody can ask for, or with which something is under way. */
     long[] unsettled() {
-        long[] named = Arrays.stream(holders).sorted().toArray();
-        return all().filter(
-                        layer ->
-                                layer.work().isPresent()
-                                        || (layer.sealed()
-                                                && Arrays.binarySearch(named, layer.layer().value())
-                                                        < 0))
-                .mapToLong(layer -> layer.layer().value())
-                .toArray();
-    }
-
-    private boolean has(long layer) {
-        return Arrays.binarySearch(layers, layer) >= 0;
+        LongStream unwanted =
+                Arrays.stream(LongColumns.minus(layers, LongColumns.sorted(holders)))
+                        .filter(layer -> !active.containsKey(new LayerId(layer)));
+        LongStream busy =
+                active.values().stream()
+                        .filter(layer -> layer.work().isPresent())
+                        .mapToLong(layer -> layer.layer().value());
+        return LongStream.concat(unwanted, busy).sorted().toArray();
     }
 }

@@ -49,9 +49,7 @@ record VolumeState(
     }
 
     VolumeState withSnapshot(SnapshotRecord snapshot) {
-        Map<Long, LayerId> more = snapshots();
-        more.put(snapshot.snapshotId(), snapshot.layer());
-        return with(layers.withSnapshots(more));
+        return with(layers.with(snapshot));
     }
 
     ErrorCode checkWriter(Epoch epoch) {
