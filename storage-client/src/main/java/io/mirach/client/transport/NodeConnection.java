@@ -45,6 +45,7 @@ import org.slf4j.LoggerFactory;
 final class NodeConnection {
     private static final Logger LOG = LoggerFactory.getLogger(NodeConnection.class);
     private static final long TICK_MS = 100;
+    private static final int POLL_PATIENCE = 3;
     private static final long HELLO_ID = 0;
     private static final long PING_ID = 1;
     private static final long TIMED_PING_ID = 2;
@@ -307,12 +308,21 @@ final class NodeConnection {
             closed(unreachable("silent for " + config.deadAfter().toMillis() + " ms"));
             return;
         }
-        if (!pingOut && now - lastReceivedNanos > config.pingAfter().toNanos()) {
+        if (!pingOut && isSilent(now - lastReceivedNanos)) {
             pingOut = true;
             pingSentNanos = now;
             ping(PING_ID);
         }
         loop.schedule(this::tick, TICK_MS, TimeUnit.MILLISECONDS);
+    }
+
+    /** Polls for the map are silent by design, and a member of the meta group has hundreds. */
+    private boolean isSilent(long nanos) {
+        long limit = config.pingAfter().toNanos();
+        return nanos > limit
+                && (nanos > POLL_PATIENCE * limit
+                        || pending.values().stream()
+                                .anyMatch(call -> call.opcode != Opcode.GET_MAP));
     }
 
     private void ping(long id) {

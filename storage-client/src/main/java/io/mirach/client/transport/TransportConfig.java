@@ -7,7 +7,7 @@ import java.time.Duration;
  *
  * @param connectTimeout until the connection stands and the peer has answered HELLO
  * @param pingAfter silence of a connection with requests in flight, after which the peer is asked
- *     for a sign of life
+ *     for a sign of life; three times that if only polls for the map are
  * @param deadAfter without one for so long, the connection is given up
  * @param maxRequestsInFlight per connection; more answer BACK_PRESSURED
  * @param maxBytesInFlight of request bodies, per connection; more answer BACK_PRESSURED

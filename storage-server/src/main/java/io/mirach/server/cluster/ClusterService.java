@@ -57,9 +57,6 @@ public final class ClusterService {
     // Below what clients wait for an attachment, so that they learn the reason.
     private static final long SETTLE_TIMEOUT_MS = 55_000;
     private static final int MAX_NAME_CHARS = 255;
-    // How often the table of all nodes is made at most, and to how many quiet nodes it goes.
-    private static final int SEEN_PER_SECOND = 10;
-    private static final int TOLD_PER_SECOND = 32;
 
     /** Longer than any migration should take. */
     public static final long MAX_MIGRATION_WINDOW_MS = 3_600_000;
@@ -71,9 +68,7 @@ public final class ClusterService {
     private final AttachmentTerms terms;
     private final Clock clock;
     private final Upgrade upgrade;
-    // Guarded by this.
-    private Map<String, Long> seenMs = Map.of();
-    private int seenToldTimes;
+    private final NewsOfNodes news;
 
     public ClusterService(
             StorageNode self,
@@ -88,6 +83,7 @@ public final class ClusterService {
         this.observations = observations;
         this.terms = terms;
         this.clock = clock;
+        this.news = new NewsOfNodes(observations, clock::millis);
         this.upgrade = new Upgrade(map, meta, observations, terms);
     }
 
@@ -343,7 +339,7 @@ public final class ClusterService {
         changed(image, heartbeat.node(), this::mayMove)
                 .ifPresent(change -> update(image.nodes().get(heartbeat.node().name()), change));
         Map<String, Long> lastSeenMs =
-                isToldOfOthers(heartbeat, image) ? lastSeenMs(image) : Map.of();
+                news.lastSeenMs(heartbeat.node().name(), image.nodes().keySet());
         // Nodes serve by the version that it says: one that leads no more must not say an old one.
         return meta.ready()
                 .thenApply(
@@ -355,30 +351,6 @@ public final class ClusterService {
                                         lastSeenMs,
                                         OptionalInt.of(meta.state().level().required()),
                                         stamp));
-    }
-
-    /**
-     * Nodes only log and show who else is up. In a large cluster, those with short heartbeats are
-     * told in turn.
-     */
-    private boolean isToldOfOthers(NodeHeartbeat heartbeat, ClusterImage image) {
-        return !heartbeat.isShort()
-                || Math.floorMod(
-                                clock.millis() / 1000 + heartbeat.node().name().hashCode(),
-                                1 + image.nodes().size() / TOLD_PER_SECOND)
-                        == 0;
-    }
-
-    private synchronized Map<String, Long> lastSeenMs(ClusterImage image) {
-        if (++seenToldTimes > image.nodes().size() / SEEN_PER_SECOND) {
-            Map<String, Long> seen = new HashMap<>();
-            for (String node : image.nodes().keySet()) {
-                observations.lastSeenMs(node).ifPresent(ms -> seen.put(node, ms));
-            }
-            seenMs = Map.copyOf(seen);
-            seenToldTimes = 0;
-        }
-        return seenMs;
     }
 
     /**

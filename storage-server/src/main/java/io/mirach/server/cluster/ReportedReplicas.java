@@ -9,9 +9,12 @@ public final class ReportedReplicas {
     // The leader makes no difference between followers that answered within so long.
     private static final long IN_CONTACT_MS = 1_000;
 
+    private static final int MANY_NODES = 50;
+
     private List<NodeHeartbeat.ReplicaReport> told = List.of();
     private long stamp;
     private boolean known;
+    private boolean spared;
 
     /**
      * @param firstStamp one that no former life of this node came near
@@ -36,6 +39,16 @@ public final class ReportedReplicas {
                 whole.backfills(),
                 Optional.of(levels),
                 Optional.of(new NodeHeartbeat.Reports(stamp, known)));
+    }
+
+    /** Whether a heartbeat need not be sent: in a large cluster, every other one without news. */
+    public synchronized boolean spare(NodeHeartbeat heartbeat, int nodes) {
+        spared =
+                !spared
+                        && nodes > MANY_NODES
+                        && heartbeat.isShort()
+                        && heartbeat.backfills().isEmpty();
+        return spared;
     }
 
     /** Returns whether the heartbeat has counted. A short one does not at a new leader. */

@@ -100,7 +100,7 @@ final class Heartbeats {
         }
         try {
             return Optional.of(
-                    beat(LEADER_SEARCH)
+                    beat(whole(), LEADER_SEARCH)
                             .get(LEADER_SEARCH.toMillis() + 1000, TimeUnit.MILLISECONDS)
                             .leaderHttpAddress());
         } catch (InterruptedException e) {
@@ -120,8 +120,10 @@ final class Heartbeats {
         try {
             noteLevel();
             usage.measure(beats++ % BEATS_PER_FOLDER_SIZE == 0);
-            if (underWay.compareAndSet(false, true)) {
-                beat(DEADLINE).whenComplete((answer, failure) -> ended(failure));
+            NodeHeartbeat whole = whole();
+            if (!reported.spare(shortened(whole), map.get().nodes().size())
+                    && underWay.compareAndSet(false, true)) {
+                beat(whole, DEADLINE).whenComplete((answer, failure) -> ended(failure));
             }
         } catch (RuntimeException e) {
             // A task that throws is not run again.
@@ -147,23 +149,27 @@ final class Heartbeats {
         }
     }
 
-    /** Beats now; completes with the leader's answer, which says who leads. */
-    private CompletableFuture<HeartbeatReply> beat(Duration deadline) {
+    private NodeHeartbeat whole() {
         NodeHeartbeat whole =
                 new NodeHeartbeat(self, usage.latest(), groups.reports(), backfills.progress());
         watch.replicas(whole.replicas(), map.get());
-        NodeHeartbeat heartbeat =
-                reported.shorten(
-                        whole, new NodeHeartbeat.Levels(ClusterLevel.NEWEST, identity.level()));
+        return whole;
+    }
+
+    private NodeHeartbeat shortened(NodeHeartbeat whole) {
+        return reported.shorten(
+                whole, new NodeHeartbeat.Levels(ClusterLevel.NEWEST, identity.level()));
+    }
+
+    /** Beats now; completes with the leader's answer, which says who leads. */
+    private CompletableFuture<HeartbeatReply> beat(NodeHeartbeat whole, Duration deadline) {
+        NodeHeartbeat heartbeat = shortened(whole);
         return send(heartbeat, deadline)
                 .thenCompose(
                         reply ->
                                 reported.answered(heartbeat, reply)
                                         ? CompletableFuture.completedFuture(reply)
-                                        : send(
-                                                reported.shorten(
-                                                        whole, heartbeat.levels().orElseThrow()),
-                                                deadline))
+                                        : send(shortened(whole), deadline))
                 .thenApply(
                         reply -> {
                             lastAnswer = Optional.of(new Answer(reply, System.nanoTime()));

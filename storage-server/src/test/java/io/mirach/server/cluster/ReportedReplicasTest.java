@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ReportedReplicasTest {
@@ -50,5 +51,17 @@ class ReportedReplicasTest {
         assertThat(reported.answered(beat("a"), reply(Optional.empty()))).isFalse();
         assertThat(reported.answered(beat("a"), reply(Optional.empty()))).isTrue();
         assertThat(beat("a").replicas()).hasSize(1);
+    }
+
+    @Test
+    void inALargeClusterEveryOtherHeartbeatWithoutNewsIsSpared() {
+        NodeHeartbeat first = beat("a");
+        assertThat(reported.spare(first, 300)).isFalse();
+        reported.answered(first, reply(first.stamp()));
+
+        assertThat(reported.spare(beat("a"), 3)).isFalse();
+        assertThat(Stream.generate(() -> reported.spare(beat("a"), 300)).limit(4))
+                .containsExactly(true, false, true, false);
+        assertThat(reported.spare(beat("b"), 300)).isFalse();
     }
 }

@@ -188,6 +188,9 @@ final class SimulatedNodes implements AutoCloseable {
                                         heartbeat(node, groups),
                                         new NodeHeartbeat.Levels(
                                                 ClusterLevel.NEWEST, ClusterLevel.NEWEST));
+                        if (reported.spare(beat, topology.nodes().size())) {
+                            return;
+                        }
                         meta.call(Opcode.HEARTBEAT, beat, Duration.ofSeconds(1))
                                 .thenAccept(
                                         reply ->
