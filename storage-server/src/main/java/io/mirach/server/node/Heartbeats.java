@@ -9,6 +9,7 @@ import io.mirach.protocol.Opcode;
 import io.mirach.server.cluster.HeartbeatReply;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.cluster.NodeHeartbeat;
+import io.mirach.server.cluster.Pulse;
 import io.mirach.server.cluster.ReportedReplicas;
 import io.mirach.server.maintenance.Backfills;
 import io.mirach.server.telemetry.ClusterWatch;
@@ -29,7 +30,7 @@ import org.slf4j.LoggerFactory;
 /** Tells the meta leader every second that this node lives, and what it holds. Thread-safe. */
 final class Heartbeats {
     private static final Logger LOG = LoggerFactory.getLogger(Heartbeats.class);
-    private static final Duration INTERVAL = Duration.ofSeconds(1);
+
     private static final Duration DEADLINE = Duration.ofSeconds(5);
     private static final int BEATS_PER_FOLDER_SIZE = 5;
     private static final Duration LEADER_SEARCH = Duration.ofSeconds(6);
@@ -71,7 +72,7 @@ final class Heartbeats {
 
     /** Begins to beat; ends with the thread. */
     void start(ScheduledExecutorService thread) {
-        thread.scheduleWithFixedDelay(this::tick, 0, INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+        Pulse.start(thread, 0, this::tick);
     }
 
     /** The leader's newest answer; empty until there was one. */

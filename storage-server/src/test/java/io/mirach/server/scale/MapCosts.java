@@ -167,7 +167,9 @@ public final class MapCosts {
         }
         Process leader = cluster.leader();
         snapshots(leader);
-        share("leader at rest", leader);
+        share("leader at rest, first minute", leader);
+        share("  second minute", leader);
+        share("  third minute", leader);
         nodes.written(true);
         share("leader while all groups take writes", leader);
         nodes.written(false);
@@ -259,12 +261,12 @@ public final class MapCosts {
                 "ms; all in " + (System.nanoTime() - begun) / 1_000_000_000 + " s");
     }
 
-    /** Of half a minute, after a quarter for the compiler. */
+    /** Of one minute. After a change of load, the compiler has its part in that. */
     private static void share(String what, Process process) throws InterruptedException {
-        assertThat(process.waitFor(15, TimeUnit.SECONDS)).isFalse();
+
         double cpuMs = cpuMs(process);
-        assertThat(process.waitFor(30, TimeUnit.SECONDS)).isFalse();
-        print(what, (cpuMs(process) - cpuMs) / 300, "% of a core");
+        assertThat(process.waitFor(60, TimeUnit.SECONDS)).isFalse();
+        print(what, (cpuMs(process) - cpuMs) / 600, "% of a core");
     }
 
     private void gateway() throws IOException {

@@ -27,6 +27,7 @@ import io.mirach.server.cluster.MapFollowing;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.cluster.NodeAddresses;
 import io.mirach.server.cluster.NodeHeartbeat;
+import io.mirach.server.cluster.Pulse;
 import io.mirach.server.cluster.ReportedReplicas;
 import io.mirach.server.cluster.StoredBytes;
 import io.mirach.server.store.space.Room;
@@ -48,7 +49,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
@@ -181,7 +181,9 @@ final class SimulatedNodes implements AutoCloseable {
                     topology.placementGroups().values().stream()
                             .filter(group -> replicaOn(node, group).isPresent())
                             .toList();
-            thread.scheduleWithFixedDelay(
+            Pulse.start(
+                    thread,
+                    1000L * i / nodes.size(),
                     () -> {
                         NodeHeartbeat beat =
                                 reported.shorten(
@@ -198,10 +200,7 @@ final class SimulatedNodes implements AutoCloseable {
                                                         beat,
                                                         JsonBody.decode(
                                                                 reply, HeartbeatReply.class)));
-                    },
-                    1000L * i / nodes.size(),
-                    1000,
-                    TimeUnit.MILLISECONDS);
+                    });
         }
     }
 
