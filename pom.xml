@@ -49,6 +49,8 @@
 
     <!-- To run integration tests alone: -DskipUnitTests -->
     <skipUnitTests>false</skipUnitTests>
+    <!-- Integration tests wait for elections and leases most of the time. -->
+    <mirach.it.forks>4</mirach.it.forks>
 
     <!-- Flags that every test JVM and every Mirach process runs with; the launcher repeats them. -->
     <mirach.test.jvm.args>
@@ -298,7 +300,7 @@
         <configuration>
           <argLine>${mirach.test.jvm.args}</argLine>
           <skip>${skipUnitTests}</skip>
-          <forkCount>2</forkCount>
+          <forkCount>3</forkCount>
           <trimStackTrace>false</trimStackTrace>
           <properties>
             <configurationParameters>${mirach.test.parameters}</configurationParameters>
@@ -310,7 +312,8 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <argLine>${mirach.it.jvm.args}</argLine>
-          <forkCount>2</forkCount>
+          <forkCount>${mirach.it.forks}</forkCount>
+          <runOrder>alphabetical</runOrder>
           <trimStackTrace>false</trimStackTrace>
           <properties>
             <configurationParameters>${mirach.test.parameters}</configurationParameters>

@@ -13,6 +13,8 @@
 
   <properties>
     <mirach.home>${project.build.directory}/mirach</mirach.home>
+    <!-- These tests start processes, which takes CPU. -->
+    <mirach.it.forks>3</mirach.it.forks>
   </properties>
 
   <dependencies>

@@ -57,8 +57,13 @@ final class DevCluster implements AutoCloseable {
         return cluster;
     }
 
-    /** An empty folder, and ports that are free; processes will be as users have them. */
+    /** An empty folder, and ports that are free. */
     static DevCluster unstarted() {
+        return unstarted(QUICK_START);
+    }
+
+    /** The same, for processes with all that users give them. */
+    static DevCluster unstartedAsUsersDo() {
         return unstarted("");
     }
 

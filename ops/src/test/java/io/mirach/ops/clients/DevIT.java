@@ -38,7 +38,7 @@ class DevIT {
     @Test
     void aClusterLivesThroughItsCommands() throws Exception {
         RealClient.require("nbdcopy");
-        try (DevCluster cluster = DevCluster.unstarted()) {
+        try (DevCluster cluster = DevCluster.unstartedAsUsersDo()) {
             String started = cluster.startAll("--size", "16MiB");
             assertThat(started).contains("forming a new cluster", cluster.tcpUri("demo"));
             assertThat(pssBytes(cluster)).isLessThan(MAX_PSS_BYTES);
