@@ -13,8 +13,8 @@
 
   <properties>
     <mirach.home>${project.build.directory}/mirach</mirach.home>
-    <!-- These tests start processes, which takes CPU. -->
-    <mirach.it.forks>3</mirach.it.forks>
+    <!-- These tests start processes, and two keep two cores busy. -->
+    <mirach.it.forks>2</mirach.it.forks>
   </properties>
 
   <dependencies>
@@ -191,6 +191,8 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
+          <!-- ChaosIT is the longest. -->
+          <runOrder>alphabetical</runOrder>
           <systemPropertyVariables>
             <mirach.home>${mirach.home}</mirach.home>
           </systemPropertyVariables>

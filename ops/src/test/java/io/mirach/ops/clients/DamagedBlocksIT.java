@@ -1,7 +1,7 @@
 package io.mirach.ops.clients;
 
+import static io.mirach.ops.clients.DevCluster.awaitByCommand;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -51,7 +51,8 @@ class DamagedBlocksIT {
             qemuIo(cluster, "read");
             // Finds what no client has read there.
             verify(cluster);
-            await().atMost(SOON)
+            awaitByCommand()
+                    .atMost(SOON)
                     .untilAsserted(() -> assertThat(verify(cluster)).contains("pg1: EQUAL"));
             String groups = cluster.mirach("pg", "ls", "-o", "json");
             assertThat(numbers(groups, "repairedBlocks")).filteredOn(n -> n > 0).hasSize(2);

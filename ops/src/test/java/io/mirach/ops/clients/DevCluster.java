@@ -1,5 +1,7 @@
 package io.mirach.ops.clients;
 
+import static org.awaitility.Awaitility.await;
+
 import io.mirach.raft.LoopbackPorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -12,6 +14,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.awaitility.core.ConditionFactory;
 
 /**
  * A cluster of separate processes, as {@code mirach dev} starts it, in a folder and on ports of its
@@ -77,6 +80,13 @@ final class DevCluster implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /**
+     * For conditions that run {@code mirach}: asked without a pause, they would take a whole core.
+     */
+    static ConditionFactory awaitByCommand() {
+        return await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(1500));
     }
 
     static Path projectDir() {

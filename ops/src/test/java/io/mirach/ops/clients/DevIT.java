@@ -1,7 +1,7 @@
 package io.mirach.ops.clients;
 
+import static io.mirach.ops.clients.DevCluster.awaitByCommand;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -160,7 +160,8 @@ class DevIT {
     private static void aKilledNodeIsShownWithItsRemedy(DevCluster cluster) {
         cluster.killNode(2);
         String remedy = "next: mirach dev --data " + cluster.dir() + " node start 2";
-        await().atMost(SOON)
+        awaitByCommand()
+                .atMost(SOON)
                 .untilAsserted(
                         () ->
                                 assertThat(cluster.mirach("status"))
@@ -168,7 +169,8 @@ class DevIT {
         assertThat(cluster.mirach("status").lines().filter(l -> l.contains("REPLICA_MISSING")))
                 .hasSize(1);
         cluster.startNode(2);
-        await().atMost(SOON)
+        awaitByCommand()
+                .atMost(SOON)
                 .untilAsserted(
                         () -> assertThat(cluster.mirach("status")).contains("health       OK"));
     }

@@ -69,7 +69,7 @@ class FileSystemImageIT {
                 .contains("imported", "192 MiB");
         Path back = work.resolve("imported.img");
         cluster.mirach("volume", "export", "imported", back.toString());
-        assertThat(image).hasSameBinaryContentAs(back);
+        assertThat(Files.mismatch(image, back)).isEqualTo(-1);
         assertThat(blocks(back)).isLessThan(Files.size(image) / 512 * 9 / 10);
         assertRefused("CONFLICT", "volume", "export", "imported", back.toString());
         assertRefused("VOLUME_EXISTS", "volume", "import", image.toString(), "imported");
@@ -151,7 +151,7 @@ class FileSystemImageIT {
 
         Path back = work.resolve("copied.img");
         Command.of("nbdcopy", cluster.uri("copied"), back.toString()).run(LIMIT);
-        assertThat(image).hasSameBinaryContentAs(back);
+        assertThat(Files.mismatch(image, back)).isEqualTo(-1);
         Command.of("e2fsck", "-fn", back.toString()).run(LIMIT);
         assertThat(Command.of("nbdinfo", "--map", cluster.tcpUri("copied")).run(LIMIT))
                 .contains("hole,zero")
@@ -169,7 +169,7 @@ class FileSystemImageIT {
         Path back = work.resolve("converted.img");
         Command.of("qemu-img", "convert", "-f", "raw", "-O", "raw", uri, back.toString())
                 .run(LIMIT);
-        assertThat(image).hasSameBinaryContentAs(back);
+        assertThat(Files.mismatch(image, back)).isEqualTo(-1);
         assertThat(Command.of("qemu-img", "compare", "-f", "raw", image.toString(), uri).run(LIMIT))
                 .contains("Images are identical");
         // What was never written takes no space: no more is allocated than the image has data.

@@ -1,5 +1,6 @@
 package io.mirach.ops.clients;
 
+import static io.mirach.ops.clients.DevCluster.awaitByCommand;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -74,13 +75,13 @@ class FullDiskIT {
         SmallDisk follower = disks.get(follower() - 1);
         fill(follower, 60);
         writeUntilRefused();
-        await().atMost(SOON).until(() -> fullNodes() == 1);
+        awaitByCommand().atMost(SOON).until(() -> fullNodes() == 1);
         follower.unload();
         awaitWritable();
         requireAcknowledged();
 
         writeUntilRefused();
-        await().atMost(SOON).until(() -> fullNodes() > 0);
+        awaitByCommand().atMost(SOON).until(() -> fullNodes() > 0);
         cluster.mirach("volume", "create", "more", "--size", "16MiB");
         requireAcknowledged();
         discardEvery(2);

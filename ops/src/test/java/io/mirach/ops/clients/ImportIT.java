@@ -1,7 +1,7 @@
 package io.mirach.ops.clients;
 
+import static io.mirach.ops.clients.DevCluster.awaitByCommand;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.io.OutputStream;
@@ -106,7 +106,8 @@ class ImportIT {
         try (OutputStream open = Files.newOutputStream(pipe)) {
             open.write(bytes);
             open.flush();
-            await().atMost(LIMIT)
+            awaitByCommand()
+                    .atMost(LIMIT)
                     .until(() -> cluster.mirach("attachment", "ls").contains("stalled"));
             importing.process().destroy();
             Command.Result ended = importing.end(Duration.ofSeconds(30));
@@ -126,7 +127,9 @@ class ImportIT {
         try (OutputStream open = Files.newOutputStream(pipe)) {
             open.write(bytes);
             open.flush();
-            await().atMost(LIMIT).until(() -> cluster.mirach("attachment", "ls").contains("half"));
+            awaitByCommand()
+                    .atMost(LIMIT)
+                    .until(() -> cluster.mirach("attachment", "ls").contains("half"));
             importing.process().destroyForcibly();
         }
         assertThat(cluster.mirach("volume", "show", "half")).contains("unfinished-import");

@@ -1,7 +1,7 @@
 package io.mirach.ops.clients;
 
+import static io.mirach.ops.clients.DevCluster.awaitByCommand;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -27,7 +27,8 @@ class LiveMigrationIT {
                 Command.Running first = cluster.startGateway("host7", work.resolve("host7"));
                 Command.Running second = cluster.startGateway("host8", work.resolve("host8"))) {
             cluster.mirach("volume", "create", "guest", "--size", "64MiB");
-            await().atMost(SOON)
+            awaitByCommand()
+                    .atMost(SOON)
                     .until(() -> cluster.mirach("gateway", "ls").matches("(?s).*host7.*host8.*"));
             cluster.mirach("attach", "guest", "--gateway", "host7");
             try (QemuGuest source = new QemuGuest(work, "source", image, "churn", disk("host7"))) {

@@ -1,5 +1,6 @@
 package io.mirach.ops.clients;
 
+import static io.mirach.ops.clients.DevCluster.awaitByCommand;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -67,7 +68,8 @@ class LostReplicaIT {
     }
 
     private static void awaitHealthy(DevCluster cluster) {
-        await().atMost(SOON)
+        awaitByCommand()
+                .atMost(SOON)
                 .untilAsserted(
                         () -> {
                             assertThat(status(cluster))

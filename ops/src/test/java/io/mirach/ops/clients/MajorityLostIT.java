@@ -1,7 +1,7 @@
 package io.mirach.ops.clients;
 
+import static io.mirach.ops.clients.DevCluster.awaitByCommand;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,7 +26,8 @@ class MajorityLostIT {
                         cluster.startGateway("impatient-gateway", work, "io-timeout: 4s")) {
             cluster.mirach("volume", "create", "impatient", "--size", "16MiB");
             cluster.mirach("volume", "create", "unopened", "--size", "16MiB");
-            await().atMost(SOON)
+            awaitByCommand()
+                    .atMost(SOON)
                     .until(() -> cluster.mirach("gateway", "ls").contains("impatient-gateway"));
             // Ordered ones stay attached: without a majority nothing can be attached anew.
             cluster.mirach("attach", "demo", "--gateway", "dev-gateway");

@@ -1,5 +1,6 @@
 package io.mirach.ops.clients;
 
+import static io.mirach.ops.clients.DevCluster.awaitByCommand;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -106,7 +107,8 @@ class NodeChangesIT {
     }
 
     private static void awaitRemoved(DevCluster cluster, String node) {
-        await().atMost(SOON)
+        awaitByCommand()
+                .atMost(SOON)
                 .untilAsserted(
                         () ->
                                 assertThat(
@@ -119,7 +121,8 @@ class NodeChangesIT {
 
     /** Only once the cluster has noticed that the node as it was is gone. */
     private static void awaitAdded(DevCluster cluster) {
-        await().atMost(SOON)
+        awaitByCommand()
+                .atMost(SOON)
                 .untilAsserted(
                         () ->
                                 assertThat(
@@ -174,7 +177,8 @@ class NodeChangesIT {
 
     /** All groups are whole, on other nodes than before, and equal. */
     private static void assertWhole(DevCluster cluster) {
-        await().atMost(SOON)
+        awaitByCommand()
+                .atMost(SOON)
                 .untilAsserted(
                         () ->
                                 assertThat(cluster.mirach("pg", "ls").lines().skip(1))
