@@ -200,7 +200,7 @@ final class VolumeChanges {
                         + volume.name()
                         + " has "
                         + (count == 1 ? "a snapshot" : count + " snapshots"),
-                "to delete them too: mirach volume rm " + volume.name() + " --with-snapshots");
+                "to delete them too, add --with-snapshots to: mirach volume rm " + volume.name());
     }
 
     /** SNAPSHOT_PROTECTED if one has to stay at that time. */
