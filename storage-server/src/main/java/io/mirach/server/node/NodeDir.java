@@ -14,6 +14,7 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -43,14 +44,15 @@ public final class NodeDir implements AutoCloseable {
     }
 
     /**
-     * Opens a data dir, making the folder if it is missing. Fails with INVALID_CONFIG or CONFLICT
-     * and says why.
+     * Opens a data dir, making the folder, for this user alone, if it is missing. Fails with
+     * INVALID_CONFIG or CONFLICT and says why.
      */
     static NodeDir open(Path path, String nodeName) {
         try {
             // A link to a folder is one, too; Java 17 refuses to make what is there as a link.
             if (!Files.isDirectory(path)) {
                 Files.createDirectories(path);
+                Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rwx------"));
             }
             FileChannel lock = lock(path);
             try {

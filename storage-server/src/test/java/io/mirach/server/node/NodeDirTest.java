@@ -9,6 +9,7 @@ import io.mirach.protocol.MirachException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -123,5 +124,13 @@ class NodeDirTest {
         assertRefused("node-1", ErrorCode.INVALID_CONFIG, "damaged");
         Files.writeString(folder.resolve("mirach-dir.json"), "{\"format\":2}");
         assertRefused("node-1", ErrorCode.UNSUPPORTED_VERSION, "format 2");
+    }
+
+    @Test
+    void aFolderThatIsMadeIsThisUsersAlone() throws Exception {
+        try (NodeDir dir = NodeDir.open(folder.resolve("new"), "node-1")) {
+            assertThat(Files.getPosixFilePermissions(dir.path()))
+                    .isEqualTo(PosixFilePermissions.fromString("rwx------"));
+        }
     }
 }
