@@ -39,6 +39,7 @@ public record ErrorView(String code, String detail, String remedy) {
             case OK -> 200;
             case INVALID_ARGUMENT, MALFORMED, OUT_OF_RANGE, UNSUPPORTED_VERSION, INVALID_CONFIG ->
                     400;
+            case FORBIDDEN -> 403;
             case NO_SUCH_VOLUME,
                     NO_SUCH_SNAPSHOT,
                     NO_SUCH_PROJECT,

@@ -71,6 +71,7 @@ public enum ExitCode {
                     NO_SPACE,
                     CONFLICT,
                     PRECONDITION_FAILED,
+                    FORBIDDEN,
                     WRONG_CLUSTER ->
                     REFUSED;
             case WRONG_PG,

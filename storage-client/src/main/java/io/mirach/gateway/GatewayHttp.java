@@ -6,8 +6,11 @@ import io.mirach.client.transport.NodeAddress;
 import io.mirach.metrics.Metrics;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.WebPageGuard;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Function;
@@ -29,8 +32,11 @@ final class GatewayHttp implements AutoCloseable {
      */
     static GatewayHttp start(NodeAddress address, Function<String, Metrics.Page> metrics) {
         HttpServer server;
+        WebPageGuard guard;
         try {
-            server = HttpServer.create(address.resolve(), 0);
+            InetSocketAddress resolved = address.resolve();
+            guard = new WebPageGuard(resolved);
+            server = HttpServer.create(resolved, 0);
         } catch (IOException e) {
             throw new MirachException(
                             ErrorCode.INVALID_CONFIG,
@@ -51,21 +57,30 @@ final class GatewayHttp implements AutoCloseable {
                 "/metrics",
                 exchange ->
                         answer(
+                                guard,
                                 exchange,
                                 "/metrics",
                                 metrics.apply(exchange.getRequestHeaders().getFirst("Accept"))));
         Metrics.Page healthy =
                 new Metrics.Page("text/plain", "OK\n".getBytes(StandardCharsets.UTF_8));
-        server.createContext("/healthz", exchange -> answer(exchange, "/healthz", healthy));
+        server.createContext("/healthz", exchange -> answer(guard, exchange, "/healthz", healthy));
         server.start();
         return new GatewayHttp(server, threads);
     }
 
-    private static void answer(HttpExchange exchange, String path, Metrics.Page page)
+    private static void answer(
+            WebPageGuard guard, HttpExchange exchange, String path, Metrics.Page page)
             throws IOException {
         try (exchange) {
             boolean head = exchange.getRequestMethod().equals("HEAD");
-            if (!exchange.getRequestURI().getPath().equals(path)) {
+            if (guard.refusal(
+                            exchange.getRequestMethod(),
+                            name ->
+                                    Optional.ofNullable(
+                                            exchange.getRequestHeaders().getFirst(name)))
+                    .isPresent()) {
+                exchange.sendResponseHeaders(403, -1);
+            } else if (!exchange.getRequestURI().getPath().equals(path)) {
                 exchange.sendResponseHeaders(404, -1);
             } else if (!head && !exchange.getRequestMethod().equals("GET")) {
                 exchange.sendResponseHeaders(405, -1);

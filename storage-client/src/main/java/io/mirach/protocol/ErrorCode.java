@@ -81,7 +81,9 @@ public enum ErrorCode {
     CONFLICT(85, Handling.FAIL),
     INVALID_CONFIG(86, Handling.FAIL),
     /** The name is that of another volume or snapshot than the one that the request was for. */
-    PRECONDITION_FAILED(87, Handling.FAIL);
+    PRECONDITION_FAILED(87, Handling.FAIL),
+    /** Whoever asks may not do that. */
+    FORBIDDEN(88, Handling.FAIL);
 
     /** What the one who asked does next. */
     public enum Handling {

@@ -9,10 +9,13 @@ import io.mirach.protocol.MirachException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -120,5 +123,19 @@ class GatewayHttpTest {
                                         new NodeAddress("127.0.0.1", http.port()), metrics::page))
                 .isInstanceOf(MirachException.class)
                 .hasMessageContaining("http-address: cannot listen on 127.0.0.1:" + http.port());
+    }
+
+    @Test
+    void aPageWhoseNamePointsHereReadsNothing() throws IOException {
+        try (Socket browser = new Socket(InetAddress.getLoopbackAddress(), http.port())) {
+            browser.getOutputStream()
+                    .write(
+                            "GET /metrics HTTP/1.0\r\nHost: page.example.com\r\n\r\n"
+                                    .getBytes(StandardCharsets.US_ASCII));
+            assertThat(browser.getInputStream())
+                    .asString(StandardCharsets.US_ASCII)
+                    .startsWith("HTTP/1.1 403")
+                    .doesNotContain("jvm_");
+        }
     }
 }

@@ -31,7 +31,7 @@ class WireNumbersTest {
                                 + " NOT_ENOUGH_NODES=66 NOT_ATTACHED=67 INVALID_ARGUMENT=80"
                                 + " UNSUPPORTED_VERSION=81 MALFORMED=82 FRAME_TOO_LARGE=83"
                                 + " INTERNAL=84 CONFLICT=85 INVALID_CONFIG=86"
-                                + " PRECONDITION_FAILED=87");
+                                + " PRECONDITION_FAILED=87 FORBIDDEN=88");
     }
 
     @Test

@@ -16,8 +16,10 @@ import io.mirach.client.transport.NodeAddress;
 import io.mirach.metrics.Metrics;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.WebPageGuard;
 import io.mirach.server.telemetry.NodeMetrics;
 import java.io.IOException;
+import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -51,14 +53,17 @@ public final class AdminServer implements AutoCloseable {
     private final ClusterFormation formation;
     private final Supplier<Optional<Membership>> membership;
     private final NodeMetrics metrics;
+    private final WebPageGuard guard;
     private final Semaphore free = new Semaphore(MAX_WAITING);
     private final Javalin javalin;
 
     private AdminServer(
+            WebPageGuard guard,
             NodeControl node,
             ClusterFormation formation,
             Supplier<Optional<Membership>> membership,
             NodeMetrics metrics) {
+        this.guard = guard;
         this.node = node;
         this.formation = formation;
         this.membership = membership;
@@ -79,13 +84,22 @@ public final class AdminServer implements AutoCloseable {
             Supplier<Optional<Membership>> membership,
             NodeMetrics metrics)
             throws IOException {
-        AdminServer server = new AdminServer(node, formation, membership, metrics);
+        AdminServer server =
+                new AdminServer(guardOf(address), node, formation, membership, metrics);
         try {
             server.javalin.start(address.host(), address.port());
             return server;
         } catch (RuntimeException e) {
             server.close();
             throw new IOException("cannot listen on " + address + ": " + rootMessage(e), e);
+        }
+    }
+
+    private static WebPageGuard guardOf(NodeAddress address) throws IOException {
+        try {
+            return new WebPageGuard(address.resolve());
+        } catch (UnknownHostException e) {
+            throw new IOException("cannot listen on " + address + ": " + e.getMessage(), e);
         }
     }
 
@@ -106,10 +120,21 @@ public final class AdminServer implements AutoCloseable {
         threads.setName("mirach-http");
         threads.setDaemon(true);
         config.jetty.threadPool = threads;
+        config.routes.before(this::refuseWebPages);
         config.routes.before(this::admit);
         config.routes.after(this::leave);
         routes(config);
         errors(config);
+    }
+
+    private void refuseWebPages(Context request) {
+        Optional<MirachException> refusal =
+                guard.refusal(
+                        request.req().getMethod(),
+                        name -> Optional.ofNullable(request.header(name)));
+        if (refusal.isPresent()) {
+            throw refusal.get();
+        }
     }
 
     private void admit(Context request) {

@@ -212,4 +212,24 @@ class AdminServerTest {
                 500,
                 ErrorCode.INTERNAL);
     }
+
+    @Test
+    void aWebPageOrdersNothing() throws Exception {
+        HttpResponse<String> answer =
+                HttpClient.newHttpClient()
+                        .send(
+                                HttpRequest.newBuilder(URI.create(base + "/v1/cluster/init"))
+                                        .header("Origin", "http://page.example.com")
+                                        .timeout(Duration.ofSeconds(30))
+                                        .POST(
+                                                HttpRequest.BodyPublishers.ofString(
+                                                        "{\"nodes\":[\""
+                                                                + HANGS
+                                                                + "\"],\"placementGroups\":0}"))
+                                        .build(),
+                                HttpResponse.BodyHandlers.ofString());
+
+        assertThat(answer.statusCode()).isEqualTo(403);
+        assertThat(answer.body()).contains("FORBIDDEN");
+    }
 }
