@@ -15,6 +15,13 @@ final class HeardReplicas {
     private final Map<String, List<NodeHeartbeat.ReplicaReport>> byNode = new HashMap<>();
     private final Map<UUID, List<Heard>> byGroup = new HashMap<>();
 
+    private long changes;
+
+    /** Grows whenever a node says something new. */
+    long changes() {
+        return changes;
+    }
+
     void clear() {
         byNode.clear();
         byGroup.clear();
@@ -26,6 +33,7 @@ final class HeardReplicas {
         if (before.equals(reports)) {
             return;
         }
+        changes++;
         for (NodeHeartbeat.ReplicaReport old : before) {
             byGroup.get(old.status().groupId()).removeIf(heard -> heard.node().equals(node));
         }

@@ -179,6 +179,11 @@ public final class NodeObservations {
         return why == null ? report : report.with(report.damage().beyondRepair(why));
     }
 
+    /** Grows whenever a node says something new of its replicas, such as that a peer is silent. */
+    public synchronized long replicaChanges() {
+        return replicas.changes();
+    }
+
     /** Blocks until a node is heard, or for a while. */
     public synchronized void awaitNews(long atMostMs) throws InterruptedException {
         wait(atMostMs);

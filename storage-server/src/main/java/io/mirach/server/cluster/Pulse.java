@@ -8,8 +8,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * When nodes beat: each second, at a full tenth by the wall clock. Where clocks agree, heartbeats
- * reach the meta leader in ten bunches. One that comes alone costs several times as much: it wakes
- * a thread, whose caches are cold. A single bunch would hold up block requests.
+ * reach the meta leader in ten bunches. One that comes alone costs more: it wakes a thread, whose
+ * caches are cold. A single bunch would hold up block requests.
  */
 public final class Pulse {
     private static final Logger LOG = LoggerFactory.getLogger(Pulse.class);

@@ -28,6 +28,8 @@ final class MetaLeadership implements Outlook {
     // A plan for the groups looks at all of them. While there is nothing to do, a cluster with more
     // than so many plans less often than each second.
     private static final int GROUPS_PER_SECOND = 300;
+    // The same while no replica has news, so that only time can bring work.
+    private static final int QUIET_GROUPS_PER_SECOND = 50;
 
     private final NodeObservations observations;
     private final AttachmentTerms terms;
@@ -46,7 +48,8 @@ final class MetaLeadership implements Outlook {
     private long repeatedAtMs;
     private Optional<ClusterImage> groupsPlannedBy = Optional.empty();
     private long groupsPlannedAtMs;
-    private long groupsRestMs;
+    private long replicaChangesPlanned;
+    private boolean groupsSettled;
 
     MetaLeadership(
             NodeObservations observations,
@@ -111,22 +114,27 @@ final class MetaLeadership implements Outlook {
 
     private List<Step> planGroups(ClusterImage image, long nowMs) {
         if (groupsPlannedBy.filter(image::hasTopologyOf).isPresent()
-                && Math.abs(nowMs - groupsPlannedAtMs) < groupsRestMs) {
+                && Math.abs(nowMs - groupsPlannedAtMs) < groupsRestMs(image)) {
             return List.of();
         }
         groupsPlannedBy = Optional.of(image.topology());
         groupsPlannedAtMs = nowMs;
+        replicaChangesPlanned = observations.replicaChanges();
         ClusterSight sight = sight(image);
         scrubs.tend(image, sight);
         missedDeletions.tend(image, sight);
         List<Step> steps = PlacementDriver.plan(image, sight);
-        groupsRestMs =
-                Math.max(
-                        AGAIN_MS,
-                        steps.isEmpty()
-                                ? 1000L * image.placementGroups().size() / GROUPS_PER_SECOND
-                                : 0);
+        groupsSettled = steps.isEmpty();
         return steps;
+    }
+
+    private long groupsRestMs(ClusterImage image) {
+        int perSecond =
+                observations.replicaChanges() == replicaChangesPlanned
+                        ? QUIET_GROUPS_PER_SECOND
+                        : GROUPS_PER_SECOND;
+        return Math.max(
+                AGAIN_MS, groupsSettled ? 1000L * image.placementGroups().size() / perSecond : 0);
     }
 
     /** What is seen of the other nodes. */

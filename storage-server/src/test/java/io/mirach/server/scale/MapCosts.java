@@ -167,9 +167,9 @@ public final class MapCosts {
         }
         Process leader = cluster.leader();
         snapshots(leader);
-        share("leader at rest, first minute", leader);
-        share("  second minute", leader);
-        share("  third minute", leader);
+        for (int minute = 1; minute <= 5; minute++) {
+            share("leader at rest, minute " + minute, leader);
+        }
         nodes.written(true);
         share("leader while all groups take writes", leader);
         nodes.written(false);
