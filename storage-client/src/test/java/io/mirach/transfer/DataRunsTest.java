@@ -23,8 +23,18 @@ class DataRunsTest {
     }
 
     private static String range(long start, long length, boolean zero) {
-        return "{ \"start\": %d, \"length\": %d, \"depth\": 0, \"zero\": %s, \"data\": %s, \"offset\": %d}"
-                .formatted(start, length, zero, !zero, start);
+        // Millions of them: String.format would take most of the test's time.
+        return "{ \"start\": "
+                + start
+                + ", \"length\": "
+                + length
+                + ", \"depth\": 0, \"zero\": "
+                + zero
+                + ", \"data\": "
+                + !zero
+                + ", \"offset\": "
+                + start
+                + "}";
     }
 
     private static List<Long> bounds(DataRuns runs) {
