@@ -159,7 +159,9 @@ class SnapshotIT {
     }
 
     private void forgottenLayersGiveTheirSpaceBack() throws Exception {
-        Volume volume = client.image().volumeNamed("vm1").orElseThrow();
+        // The client has detached, so its own map loses the volume at any moment.
+        Volume volume =
+                await(client.newestImage(MapScope.ofName("vm1"))).volumeNamed("vm1").orElseThrow();
         long newest = volume.snapshots().get(1).id();
         awaitAllocatedBlocks(2 * 64 + 2 * 32);
         keepSnapshots(volume, newest);
