@@ -28,13 +28,15 @@
     <ratis.version>3.3.0</ratis.version>
     <rocksdb.version>11.8.1</rocksdb.version>
     <netty.version>4.2.18.Final</netty.version>
-    <netty.tcnative.version>2.0.78.Final</netty.tcnative.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <dropwizard-metrics.version>4.2.40</dropwizard-metrics.version>
     <jmh.version>1.37</jmh.version>
     <junit.version>5.13.4</junit.version>
     <picocli.version>4.7.7</picocli.version>
     <jackson.version>2.23.0</jackson.version>
     <javalin.version>7.2.3</javalin.version>
+    <!-- The one that Javalin brings. -->
+    <jetty.version>12.1.12</jetty.version>
     <pcollections.version>4.0.2</pcollections.version>
     <slf4j.version>2.0.17</slf4j.version>
     <logback.version>1.5.20</logback.version>
@@ -161,6 +163,16 @@
         <groupId>io.javalin</groupId>
         <artifactId>javalin</artifactId>
         <version>${javalin.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.eclipse.jetty</groupId>
+        <artifactId>jetty-unixdomain-server</artifactId>
+        <version>${jetty.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bcpkix-jdk18on</artifactId>
+        <version>${bouncycastle.version}</version>
       </dependency>
       <dependency>
         <groupId>org.slf4j</groupId>

@@ -39,7 +39,7 @@ final class TrimJars {
         for (Path jar : jars) {
             String name = jar.getFileName().toString();
             boolean foreign =
-                    name.startsWith("netty-transport-native-epoll-")
+                    name.matches("netty-.*-linux-.*")
                             && !name.endsWith(architecture + ".jar");
             if (!foreign && LEFT_OUT.stream().noneMatch(name::startsWith)) {
                 trim(jar, target.resolve(name), architecture);

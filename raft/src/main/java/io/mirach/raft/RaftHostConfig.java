@@ -1,11 +1,9 @@
 package io.mirach.raft;
 
-import io.netty.channel.Channel;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.UUID;
-import java.util.function.Consumer;
 
 /**
  * Settings of one {@link RaftHost}. Defaults stand in {@link #defaults}.
@@ -22,8 +20,7 @@ import java.util.function.Consumer;
  * @param maxQueuedBytes commands waiting per group; beyond it they are refused with BACK_PRESSURED
  * @param checkpointBytes bytes applied in a group before a checkpoint is asked for
  * @param logRetentionBytes log kept per group for followers that lag
- * @param connectionSetup told of each connection with a peer when it stands, before anything is
- *     read, on its event loop
+ * @param connections sets up those with peers
  */
 public record RaftHostConfig(
         UUID peerId,
@@ -38,7 +35,7 @@ public record RaftHostConfig(
         long maxQueuedBytes,
         long checkpointBytes,
         long logRetentionBytes,
-        Consumer<Channel> connectionSetup) {
+        PeerConnections connections) {
     public RaftHostConfig {
         Objects.requireNonNull(peerId, "peerId");
         Objects.requireNonNull(storageDir, "storageDir");
@@ -61,6 +58,6 @@ public record RaftHostConfig(
                 32L << 20,
                 256L << 20,
                 256L << 20,
-                connection -> {});
+                PeerConnections.PLAIN);
     }
 }

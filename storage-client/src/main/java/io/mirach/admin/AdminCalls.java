@@ -3,21 +3,14 @@ package io.mirach.admin;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JavaType;
 import io.mirach.protocol.ErrorCode;
-import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
-import io.mirach.protocol.PlainHttp;
+import io.mirach.tls.Credentials;
 import java.io.IOException;
 import java.net.ConnectException;
-import java.net.http.HttpClient;
 import java.net.http.HttpConnectTimeoutException;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.net.http.HttpTimeoutException;
 import java.nio.channels.UnresolvedAddressException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -25,33 +18,30 @@ import java.util.StringJoiner;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLHandshakeException;
 
 /** Makes {@link AdminCall}s, and fails as {@link AdminClient} says. Blocks; thread-safe. */
-final class AdminCalls {
+public final class AdminCalls {
     private static final int PAGE_LIMIT = 1000;
     private static final Pattern NEXT = Pattern.compile("<(/v1/[^>]*)>; rel=\"next\"");
 
-    private final List<HttpEndpoint> endpoints;
+    private final Doors doors;
     private final Duration readTimeout;
     private final Duration changeTimeout;
-    private final HttpClient http;
 
-    AdminCalls(List<HttpEndpoint> endpoints, Duration readTimeout, Duration changeTimeout) {
-        if (endpoints.isEmpty()) {
-            throw new IllegalArgumentException("no endpoint");
-        }
-        this.endpoints = List.copyOf(endpoints);
+    AdminCalls(Doors doors, Duration readTimeout, Duration changeTimeout) {
+        this.doors = doors;
         this.readTimeout = readTimeout;
         this.changeTimeout = changeTimeout;
-        this.http = PlainHttp.newClient().connectTimeout(AdminClient.CONNECT_TIMEOUT).build();
     }
 
-    List<HttpEndpoint> endpoints() {
-        return endpoints;
+    Doors doors() {
+        return doors;
     }
 
     /** Makes the call and reads its answer as one record. */
-    <T> T one(AdminCall call, Class<T> type) {
+    public <T> T one(AdminCall call, Class<T> type) {
         return parse(call, call(call), type.getSimpleName(), Json.mapper().constructType(type));
     }
 
@@ -61,7 +51,7 @@ final class AdminCalls {
     }
 
     /** A list, page by page. Each page but the first is fetched when the stream comes to it. */
-    <T> Stream<List<T>> pages(String path, Class<T> element) {
+    public <T> Stream<List<T>> pages(String path, Class<T> element) {
         return bodies(path, "").map(body -> list(AdminCall.get(path), body, element));
     }
 
@@ -80,7 +70,7 @@ final class AdminCalls {
                                         Json.mapper().constructType(type)));
     }
 
-    <T> List<T> all(String path, Class<T> element) {
+    public <T> List<T> all(String path, Class<T> element) {
         return pages(path, element).flatMap(List::stream).toList();
     }
 
@@ -92,7 +82,7 @@ final class AdminCalls {
                 .map(page -> page.get().body());
     }
 
-    private HttpResponse<String> firstPage(String path, String after) {
+    private Answer firstPage(String path, String after) {
         try {
             return answer(AdminCall.get(Routes.page(path, PAGE_LIMIT, after)));
         } catch (MirachException e) {
@@ -103,9 +93,8 @@ final class AdminCalls {
         }
     }
 
-    private Optional<HttpResponse<String>> nextPage(HttpResponse<String> page) {
-        return page.headers()
-                .firstValue("Link")
+    private Optional<Answer> nextPage(Answer page) {
+        return page.link()
                 .map(NEXT::matcher)
                 .filter(Matcher::find)
                 .map(link -> answer(AdminCall.get(link.group(1))));
@@ -141,17 +130,17 @@ final class AdminCalls {
     }
 
     /** Makes the call; returns the body of the answer if it is a success. */
-    String call(AdminCall call) {
+    public String call(AdminCall call) {
         return answer(call).body();
     }
 
-    private HttpResponse<String> answer(AdminCall call) {
+    private Answer answer(AdminCall call) {
         StringJoiner tried = new StringJoiner("; ");
         Optional<MirachException> refusal = Optional.empty();
-        for (HttpEndpoint endpoint : endpoints) {
+        for (Doors.Door endpoint : doors.all()) {
             try {
-                HttpResponse<String> response = send(endpoint, call);
-                if (response.statusCode() / 100 == 2) {
+                Answer response = send(endpoint, call);
+                if (response.status() / 100 == 2) {
                     return response;
                 }
                 MirachException e = failure(endpoint, response);
@@ -164,40 +153,30 @@ final class AdminCalls {
                 if (!call.isRepeatable() && !wasNeverSent(e)) {
                     throw unknownOutcome(endpoint, call, e);
                 }
-                tried.add(endpoint + ": " + reason(e));
+                tried.add(
+                        endpoint
+                                + ": "
+                                + (endpoint instanceof AdminSocket ? e.getMessage() : reason(e)));
             }
         }
         throw refusal.orElseGet(() -> unreachable(tried.toString()));
     }
 
-    private HttpResponse<String> send(HttpEndpoint endpoint, AdminCall call) throws IOException {
-        HttpRequest.Builder request =
-                HttpRequest.newBuilder(endpoint.uri(call.path()))
-                        .timeout(call.isRead() ? readTimeout : changeTimeout)
-                        .header("Accept", "application/json");
-        if (call.body().isPresent()) {
-            request.header("Content-Type", "application/json");
-            request.method(
-                    call.method(),
-                    BodyPublishers.ofByteArray(Json.mapper().writeValueAsBytes(call.body().get())));
-        } else {
-            request.method(call.method(), BodyPublishers.noBody());
-        }
-        try {
-            return http.send(request.build(), BodyHandlers.ofString(StandardCharsets.UTF_8));
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new MirachException(ErrorCode.UNKNOWN_OUTCOME, "interrupted while waiting", e);
-        }
+    private Answer send(Doors.Door door, AdminCall call) throws IOException {
+        byte[] body =
+                call.body().isPresent()
+                        ? Json.mapper().writeValueAsBytes(call.body().get())
+                        : new byte[0];
+        return door.send(call, body, call.isRead() ? readTimeout : changeTimeout);
     }
 
-    private static MirachException failure(HttpEndpoint endpoint, HttpResponse<String> response) {
+    private static MirachException failure(Doors.Door endpoint, Answer response) {
         try {
             return Json.mapper().readValue(response.body(), ErrorView.class).toException();
         } catch (JsonProcessingException e) {
             return new MirachException(
                             ErrorCode.INTERNAL,
-                            endpoint + " answered with HTTP status " + response.statusCode(),
+                            endpoint + " answered with HTTP status " + response.status(),
                             e)
                     .withRemedy("check that the endpoint is a Mirach node's HTTP address");
         }
@@ -212,7 +191,9 @@ final class AdminCalls {
     }
 
     private static boolean wasNeverSent(IOException e) {
-        return e instanceof ConnectException || e instanceof HttpConnectTimeoutException;
+        return e instanceof ConnectException
+                || e instanceof HttpConnectTimeoutException
+                || e instanceof SSLHandshakeException;
     }
 
     private static String reason(IOException e) {
@@ -227,6 +208,9 @@ final class AdminCalls {
                 return "unknown host";
             }
         }
+        if (e instanceof SSLException failure) {
+            return Credentials.reason(failure);
+        }
         if (e instanceof ConnectException) {
             return "connection refused";
         }
@@ -234,7 +218,7 @@ final class AdminCalls {
     }
 
     private static MirachException unknownOutcome(
-            HttpEndpoint endpoint, AdminCall call, IOException e) {
+            Doors.Door endpoint, AdminCall call, IOException e) {
         return new MirachException(
                         ErrorCode.UNKNOWN_OUTCOME,
                         call.method()
@@ -251,8 +235,6 @@ final class AdminCalls {
 
     private MirachException unreachable(String tried) {
         return new MirachException(ErrorCode.UNREACHABLE, "no node answered: " + tried)
-                .withRemedy(
-                        "check that the nodes run and that --endpoint or MIRACH_ENDPOINT names"
-                                + " their HTTP addresses");
+                .withRemedy(doors.remedy());
     }
 }

@@ -4,6 +4,8 @@ import io.mirach.model.Project;
 import io.mirach.model.SnapshotName;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
+import io.mirach.tls.Credentials;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -31,15 +33,53 @@ public final class AdminClient {
     private final AdminCalls calls;
 
     public AdminClient(List<HttpEndpoint> endpoints) {
-        this(endpoints, READ_TIMEOUT, CHANGE_TIMEOUT);
+        this(endpoints, Credentials.NONE);
+    }
+
+    public AdminClient(List<HttpEndpoint> endpoints, Credentials credentials) {
+        this(endpoints, credentials, READ_TIMEOUT, CHANGE_TIMEOUT);
     }
 
     public AdminClient(List<HttpEndpoint> endpoints, Duration readTimeout, Duration changeTimeout) {
-        this.calls = new AdminCalls(endpoints, readTimeout, changeTimeout);
+        this(endpoints, Credentials.NONE, readTimeout, changeTimeout);
     }
 
+    public AdminClient(
+            List<HttpEndpoint> endpoints,
+            Credentials credentials,
+            Duration readTimeout,
+            Duration changeTimeout) {
+        this(new AdminCalls(new NodePorts(endpoints, credentials), readTimeout, changeTimeout));
+    }
+
+    private AdminClient(AdminCalls calls) {
+        this.calls = calls;
+    }
+
+    /** Of a node's admin socket. */
+    public static AdminClient ofSocket(Path socket) {
+        return new AdminClient(
+                new AdminCalls(new AdminSocket(socket), READ_TIMEOUT, CHANGE_TIMEOUT));
+    }
+
+    /** For the clients of other parts of the API. */
+    public AdminCalls calls() {
+        return calls;
+    }
+
+    /** Fails with UNAUTHENTICATED for an admin socket, which proves nothing to other ports. */
+    public Credentials credentials() {
+        return calls.doors().ports().credentials();
+    }
+
+    /** Of one node, with the same {@link #credentials}. */
+    public AdminClient at(HttpEndpoint node) {
+        return new AdminClient(List.of(node), credentials());
+    }
+
+    /** Fails as {@link #credentials} does. */
     public List<HttpEndpoint> endpoints() {
-        return calls.endpoints();
+        return calls.doors().ports().endpoints();
     }
 
     public NodeView node() {

@@ -39,6 +39,7 @@ public record ErrorView(String code, String detail, String remedy) {
             case OK -> 200;
             case INVALID_ARGUMENT, MALFORMED, OUT_OF_RANGE, UNSUPPORTED_VERSION, INVALID_CONFIG ->
                     400;
+            case UNAUTHENTICATED -> 401;
             case FORBIDDEN -> 403;
             case NO_SUCH_VOLUME,
                     NO_SUCH_SNAPSHOT,
@@ -46,6 +47,7 @@ public record ErrorView(String code, String detail, String remedy) {
                     NO_SUCH_NODE,
                     NO_SUCH_PLACEMENT_GROUP,
                     NO_SUCH_GATEWAY,
+                    NO_SUCH_ACCESS,
                     NOT_ATTACHED ->
                     404;
             case VOLUME_EXISTS,

@@ -51,4 +51,9 @@ public record GatewayView(
             List<EndedExport> ended) {
         this(name, host, nbdUris, state, lastSeenMs, volumes, ended, Optional.empty());
     }
+
+    public GatewayView withoutEnded() {
+        return new GatewayView(
+                name, host, nbdUris, state, lastSeenMs, volumes, List.of(), httpAddress);
+    }
 }

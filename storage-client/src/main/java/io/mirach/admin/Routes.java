@@ -26,6 +26,54 @@ public final class Routes {
     /** POST -> {@link UpgradeView}. Raises the level. */
     public static final String CLUSTER_UPGRADE = "/v1/cluster/upgrade";
 
+    /**
+     * POST FoundRequest -> FoundingView. This and the following are in {@link
+     * io.mirach.admin.access}.
+     */
+    public static final String CLUSTER_FOUND = "/v1/cluster/found";
+
+    /** POST ForceRequest -> SecurityView. */
+    public static final String CLUSTER_SECURE = "/v1/cluster/secure";
+
+    /** POST ForceRequest -> SecurityView. */
+    public static final String CLUSTER_CLOSE = "/v1/cluster/close";
+
+    /** POST ForceRequest -> SecurityView. */
+    public static final String CLUSTER_REOPEN = "/v1/cluster/reopen";
+
+    /** POST NodeJoinRequest -> FoundingView. */
+    public static final String NODE_JOIN = "/v1/node/join";
+
+    /** POST JoinRequest -> JoinView. */
+    public static final String JOIN = "/v1/join";
+
+    /** POST EnterRequest -> FoundingView. From node to node. */
+    public static final String JOIN_NODE = "/v1/join/node";
+
+    /** POST GrantRequest -> CodeView. */
+    public static final String CODES = "/v1/codes";
+
+    /** POST GrantRequest -> TokenView. */
+    public static final String TOKENS = "/v1/tokens";
+
+    /** DELETE -> 204. */
+    public static final String OWN_TOKEN = "/v1/tokens/own";
+
+    /** GET array of AccessView. */
+    public static final String ACCESS = "/v1/access";
+
+    /** DELETE -> 204, also with {@code ?force=true}. */
+    public static final String ACCESS_OF = "/v1/access/{kind}/{name}";
+
+    /** GET AuthorityView; POST RotateRequest -> AuthorityView. */
+    public static final String CA = "/v1/ca";
+
+    /** GET array of AuditRecord. */
+    public static final String AUDIT = "/v1/audit";
+
+    /** GET AuditHeadsView. */
+    public static final String AUDIT_HEADS = "/v1/audit/heads";
+
     /** GET {@link StatusView}. */
     public static final String STATUS = "/v1/status";
 
@@ -268,5 +316,10 @@ public final class Routes {
         // In a path, '+' is a plus, not a space.
         String encoded = URLEncoder.encode(node, StandardCharsets.UTF_8).replace("+", "%20");
         return route.replace("{name}", encoded);
+    }
+
+    /** {@link #ACCESS_OF} of a node, gateway, user or id. */
+    public static String revocation(String kind, String name, boolean force) {
+        return ofNode(ACCESS_OF.replace("{kind}", kind), name) + (force ? "?force=true" : "");
     }
 }

@@ -1,5 +1,6 @@
 package io.mirach.admin;
 
+import io.mirach.admin.access.SecurityView;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -10,6 +11,7 @@ import java.util.UUID;
  *
  * @param reasons why the health is not OK, the worst first; empty if it is
  * @param upgrade empty if the meta leader runs a release of level 0
+ * @param security empty if it runs one below level 3
  */
 public record StatusView(
         Health health,
@@ -23,7 +25,8 @@ public record StatusView(
         VolumeCounts volumes,
         List<GatewayView> gateways,
         List<AttachmentView> attachments,
-        Optional<UpgradeView> upgrade) {
+        Optional<UpgradeView> upgrade,
+        Optional<SecurityView> security) {
     /** Worst of all reasons. */
     public enum Health {
         OK,
@@ -71,6 +74,7 @@ public record StatusView(
                 volumes,
                 gateways,
                 attachments,
+                Optional.empty(),
                 Optional.empty());
     }
 
@@ -87,6 +91,24 @@ public record StatusView(
                 volumes,
                 gateways,
                 attachments,
+                Optional.of(known),
+                security);
+    }
+
+    public StatusView with(SecurityView known) {
+        return new StatusView(
+                health,
+                reasons,
+                clusterId,
+                metaLeader,
+                mapVersion,
+                capacity,
+                nodes,
+                pgs,
+                volumes,
+                gateways,
+                attachments,
+                upgrade,
                 Optional.of(known));
     }
 

@@ -20,8 +20,8 @@ public final class ApiOptions {
             names = "--endpoint",
             paramLabel = "NODES",
             description =
-                    "HTTP addresses of nodes, HOST:PORT[,HOST:PORT...], tried in turn. Default:"
-                            + " MIRACH_ENDPOINT, else the dev cluster.")
+                    "HTTP addresses of nodes, HOST:PORT[,HOST:PORT...], tried in turn; or unix:PATH of an admin socket."
+                            + " Default: MIRACH_ENDPOINT, else the dev cluster, the login, or this node's socket.")
     Optional<String> endpoint = Optional.empty();
 
     @Option(
@@ -29,19 +29,23 @@ public final class ApiOptions {
             description = "Print the same call as a curl command, and do nothing.")
     public boolean curl;
 
+    public ClusterChoice choice() {
+        return new ClusterChoice(MirachCommand.contextOf(mixee), endpoint);
+    }
+
     /** The nodes to ask. */
     public List<HttpEndpoint> endpoints() {
-        return MirachCommand.contextOf(mixee).endpoints(endpoint);
+        return choice().endpoints();
     }
 
     /** A client of those nodes. */
     public AdminClient client() {
-        return new AdminClient(endpoints());
+        return choice().client();
     }
 
     /** The call as a command for a POSIX shell, against the first endpoint. */
-    String asCurl(AdminCall call) {
-        StringBuilder command = new StringBuilder("curl -sS");
+    static String asCurl(ClusterChoice choice, AdminCall call) {
+        StringBuilder command = new StringBuilder(choice.curl());
         if (!call.isRead()) {
             command.append(" -X ").append(call.method());
         }
@@ -50,7 +54,7 @@ public final class ApiOptions {
                         body ->
                                 command.append(" -H 'Content-Type: application/json' -d ")
                                         .append(ShellWord.quoted(json(body))));
-        return command + " " + ShellWord.quoted(endpoints().get(0).uri(call.path()).toString());
+        return command + " " + ShellWord.quoted(choice.uri(call.path()).toString());
     }
 
     private static String json(Object body) {

@@ -40,6 +40,11 @@ public abstract class ChangeCommand implements Callable<Integer> {
     /** Makes the change and waits until it has taken effect. */
     protected abstract void change(AdminClient client, PrintWriter out) throws InterruptedException;
 
+    /** Whether it goes to the admin socket, whatever ports of nodes are known. */
+    protected boolean isForThisNode() {
+        return false;
+    }
+
     private static final String ORDER_STANDS =
             "an order that was given stands; see 'mirach status'";
 
@@ -50,17 +55,18 @@ public abstract class ChangeCommand implements Callable<Integer> {
         PrintWriter out = spec.commandLine().getOut();
         // Made first, so that a wrong argument is told before a missing cluster.
         List<AdminCall> calls = requests();
+        ClusterChoice choice = isForThisNode() ? api.choice().ofThisNode() : api.choice();
         if (api.curl) {
-            calls.forEach(call -> out.println(api.asCurl(call)));
+            calls.forEach(call -> out.println(ApiOptions.asCurl(choice, call)));
         } else if (dryRun) {
-            out.println("would " + check(api.client()) + "; nothing is changed (--dry-run)");
+            out.println("would " + check(choice.client()) + "; nothing is changed (--dry-run)");
         } else {
             OrderlyEnd orderly =
                     OrderlyEnd.atOnce(spec.commandLine().getErr()).leaves(ORDER_STANDS);
             end = Optional.of(orderly);
             orderly.during(
                     () -> {
-                        change(api.client(), out);
+                        change(choice.client(), out);
                         return ExitCode.OK;
                     });
         }

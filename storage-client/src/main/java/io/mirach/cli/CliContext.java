@@ -1,16 +1,9 @@
 package io.mirach.cli;
 
-import io.mirach.protocol.ErrorCode;
-import io.mirach.protocol.HttpEndpoint;
-import io.mirach.protocol.MirachException;
-import java.io.IOException;
 import java.io.InputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 
 /**
  * What the CLI takes from its surroundings.
@@ -63,31 +56,5 @@ public record CliContext(
         String state = environment.getOrDefault("XDG_STATE_HOME", "");
         Path base = state.isEmpty() ? home.resolve(".local").resolve("state") : Path.of(state);
         return base.resolve("mirach").resolve("dev");
-    }
-
-    /** From the option, else the environment, else the dev cluster; INVALID_CONFIG without any. */
-    public List<HttpEndpoint> endpoints(Optional<String> option) {
-        if (option.isPresent()) {
-            return HttpEndpoint.parseList(option.get());
-        }
-        String variable = environment.getOrDefault(ENDPOINT_VARIABLE, "").strip();
-        if (!variable.isEmpty()) {
-            return HttpEndpoint.parseList(variable);
-        }
-        Path file = devFolder().resolve("endpoint");
-        if (!Files.exists(file)) {
-            throw new MirachException(
-                            ErrorCode.INVALID_CONFIG,
-                            "no endpoint is given, and no dev cluster runs in " + devFolder())
-                    .withRemedy(
-                            "give --endpoint HOST:PORT, set MIRACH_ENDPOINT, or start a dev"
-                                    + " cluster with 'mirach dev'");
-        }
-        try {
-            return HttpEndpoint.parseList(Files.readString(file));
-        } catch (IOException e) {
-            throw new MirachException(
-                    ErrorCode.INVALID_CONFIG, "cannot read " + file + ": " + e.getMessage(), e);
-        }
     }
 }

@@ -10,7 +10,7 @@ public enum ExitCode {
     UNREACHABLE(3, "no node could be reached, or none answered in time"),
     REFUSED(4, "refused by the state of things, e.g. VOLUME_IN_USE, VOLUME_EXISTS"),
     NOT_FOUND(5, "the volume, snapshot, project, node or gateway does not exist"),
-    UNHEALTHY(6, "status: health is ERROR; pg verify: replicas are not all proven equal"),
+    UNHEALTHY(6, "status: health is ERROR; pg verify, audit verify: not all is proven equal"),
     UNKNOWN(7, "the outcome is unknown: look before you repeat"),
     NODE_FAILED(8, "node start only: the node ended itself, because its disk failed"),
     INTERRUPTED(130, "ended by Ctrl-C"),
@@ -45,6 +45,7 @@ public enum ExitCode {
                     NO_SUCH_PROJECT,
                     NO_SUCH_NODE,
                     NO_SUCH_GATEWAY,
+                    NO_SUCH_ACCESS,
                     NO_SUCH_PLACEMENT_GROUP ->
                     NOT_FOUND;
             case VOLUME_EXISTS,
@@ -72,6 +73,7 @@ public enum ExitCode {
                     CONFLICT,
                     PRECONDITION_FAILED,
                     FORBIDDEN,
+                    UNAUTHENTICATED,
                     WRONG_CLUSTER ->
                     REFUSED;
             case WRONG_PG,

@@ -20,7 +20,8 @@ import picocli.CommandLine.ScopeType;
             "  mirach attach vm1                   prints the NBD URI for the hypervisor",
             "  mirach status",
             "",
-            "Which cluster: --endpoint HOST:PORT[,...], else MIRACH_ENDPOINT, else the dev cluster.",
+            "Which cluster: --endpoint HOST:PORT[,...], else MIRACH_ENDPOINT, else the dev cluster,",
+            "else that of 'mirach login'.",
             "'mirach COMMAND --help' has the options and examples; 'mirach help exit-codes' says what"
                     + " a command's exit code means."
         })

@@ -77,7 +77,7 @@ public abstract class ReadCommand<T> implements Callable<Integer> {
                 watch.map(text -> TimeSpan.parseSeconds("--watch", text)).orElse(Duration.ZERO);
         AdminCall call = request();
         if (api.curl) {
-            out.println(api.asCurl(call));
+            out.println(ApiOptions.asCurl(api.choice(), call));
             out.flush();
             return ExitCode.OK.number();
         }

@@ -34,7 +34,7 @@ final class Remedies {
             case NOT_ATTACHED -> "see what is attached with 'mirach attachment ls'";
             case NO_SUCH_GATEWAY -> "list the gateways with 'mirach gateway ls'";
             case NO_SUCH_NODE -> "list the nodes with 'mirach node ls'";
-            case NOT_INITIALISED -> "form a cluster with 'mirach cluster init --endpoint A,B,C'";
+            case NOT_INITIALISED -> "form a cluster with 'mirach cluster init'";
             case ALREADY_INITIALISED, WRONG_CLUSTER ->
                     "look at the cluster with 'mirach cluster show'";
             case NOT_ENOUGH_NODES -> "a cluster needs 3 nodes; see 'mirach node ls'";

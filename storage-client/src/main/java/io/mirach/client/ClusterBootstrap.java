@@ -3,13 +3,14 @@ package io.mirach.client;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
+import io.mirach.tls.Credentials;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
 import java.net.InetAddress;
-import java.net.URI;
 import java.net.URL;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
@@ -17,6 +18,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLException;
 
 /**
  * Learns from {@code GET /v1/cluster} which cluster this is and where its nodes serve the native
@@ -32,18 +35,26 @@ final class ClusterBootstrap {
     /** What a node said. */
     record Found(UUID clusterId, List<String> nativeAddresses) {}
 
+    private static final class NotAdmitted extends IOException {
+        NotAdmitted(String message) {
+            super(message);
+        }
+    }
+
     private ClusterBootstrap() {}
 
     /**
      * Asks the endpoints in turn. Fails with NOT_INITIALISED if one answered and none belongs to a
-     * cluster, else with UNREACHABLE that says what each did.
+     * cluster, with UNAUTHENTICATED if all refuse the credentials, else with UNREACHABLE that says
+     * what each did.
      */
-    static Found ask(List<String> endpoints) {
+    static Found ask(List<String> endpoints, Credentials credentials) {
         List<String> failures = new ArrayList<>();
         boolean uninitialised = false;
+        int refusals = 0;
         for (String endpoint : endpoints) {
             try {
-                JsonNode cluster = get(endpoint);
+                JsonNode cluster = get(endpoint, credentials);
                 if (!cluster.path("clusterId").isTextual()) {
                     uninitialised = true;
                     failures.add(endpoint + ": not initialised");
@@ -52,11 +63,20 @@ final class ClusterBootstrap {
                 return new Found(
                         UUID.fromString(cluster.path("clusterId").textValue()),
                         nativeAddresses(endpoint, cluster));
+            } catch (NotAdmitted e) {
+                refusals++;
+                failures.add(endpoint + ": " + e.getMessage());
+            } catch (SSLException e) {
+                failures.add(endpoint + ": " + Credentials.reason(e));
             } catch (IOException | IllegalArgumentException e) {
                 failures.add(endpoint + ": " + e.getMessage());
             }
         }
         String detail = String.join("; ", failures);
+        if (refusals == endpoints.size()) {
+            throw new MirachException(ErrorCode.UNAUTHENTICATED, detail)
+                    .withRemedy("mirach login CODE");
+        }
         if (uninitialised) {
             throw new MirachException(ErrorCode.NOT_INITIALISED, detail)
                     .withRemedy("run 'mirach cluster init' first");
@@ -92,15 +112,27 @@ final class ClusterBootstrap {
         }
     }
 
-    private static JsonNode get(String endpoint) throws IOException {
-        URL url = URI.create("http://" + endpoint + "/v1/cluster").toURL();
+    private static JsonNode get(String endpoint, Credentials credentials) throws IOException {
+        URL url = credentials.uri(HttpEndpoint.parse(endpoint), "/v1/cluster").toURL();
         requireKnown(url.getHost());
         HttpURLConnection http = (HttpURLConnection) url.openConnection();
         try {
+            if (http instanceof HttpsURLConnection https) {
+                https.setSSLSocketFactory(credentials.sslContext().getSocketFactory());
+                // The credentials recognise a node by its key or its role, under any name.
+                https.setHostnameVerifier((host, session) -> true);
+            }
+            credentials.headers().forEach(http::setRequestProperty);
             http.setConnectTimeout(CONNECT_TIMEOUT_MS);
             http.setReadTimeout(READ_TIMEOUT_MS);
             http.setRequestProperty("Accept", "application/json");
             int status = http.getResponseCode();
+            if (status == HttpURLConnection.HTTP_UNAUTHORIZED) {
+                throw new NotAdmitted(
+                        credentials.token().isPresent()
+                                ? "does not know this token"
+                                : "is closed to this machine; see 'mirach gateway add'");
+            }
             if (status != HttpURLConnection.HTTP_OK) {
                 throw new IOException("HTTP status " + status);
             }

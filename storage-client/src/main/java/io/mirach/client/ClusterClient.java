@@ -62,6 +62,7 @@ final class ClusterClient implements MirachClient {
     private final Map<VolumeId, Integer> openSnapshots = new ConcurrentHashMap<>();
     private final AtomicLong abandonedBytes = new AtomicLong();
     private final AttachmentRenewals renewals;
+    private final TrustFollower trust;
     private volatile boolean closed;
 
     ClusterClient(MirachClientConfig config, EventLoops loops, boolean ownsLoops) {
@@ -79,10 +80,18 @@ final class ClusterClient implements MirachClient {
         this.renewals =
                 new AttachmentRenewals(
                         config.gateway(), config.ownerSecret(), attached, this::renew, timer);
+        this.trust =
+                new TrustFollower(
+                        connections.credentials().keyring(),
+                        connections,
+                        map::nodeAddresses,
+                        (request, deadline) -> meta(Opcode.CERTIFY, request, deadline, deadline),
+                        List.of());
     }
 
     /** Completes with this client once the first cluster map has come; else closes it. */
     CompletableFuture<MirachClient> start() {
+        trust.start();
         return map.start(connections, config.connectTimeout())
                 .<MirachClient>thenApply(first -> this)
                 .whenComplete(
@@ -375,6 +384,7 @@ final class ClusterClient implements MirachClient {
         MirachException reason = new MirachException(ErrorCode.SHUTTING_DOWN, "client is closed");
         attached.forEach(life -> life.end(reason));
         snapshots.forEach(life -> life.end(reason));
+        trust.close();
         map.close();
         connections.close();
         if (ownsLoops) {

@@ -60,7 +60,7 @@ final class MapFollower implements AutoCloseable {
     // Empty until the first has come.
     private volatile Optional<MapPoll.Known> known = Optional.empty();
 
-    private List<String> addresses = List.of();
+    private volatile List<String> addresses = List.of();
     private NodeConnections connections;
     // Counts the polls that were begun or put off: only the last one leads to another.
     private long polls;
@@ -93,6 +93,11 @@ final class MapFollower implements AutoCloseable {
     /** What cluster is followed; empty until the first endpoint has answered. */
     Optional<UUID> clusterId() {
         return clusterId;
+    }
+
+    /** Those of all nodes that are known, the meta group's members first. Any thread. */
+    List<String> nodeAddresses() {
+        return known.map(current -> TrustFollower.addressesIn(current.image())).orElse(addresses);
     }
 
     /** The newest map. Not before {@link #start} has completed. */
@@ -330,7 +335,8 @@ final class MapFollower implements AutoCloseable {
     /** False if it has to be tried again later, or is pointless. */
     private boolean bootstrap() {
         try {
-            ClusterBootstrap.Found found = ClusterBootstrap.ask(endpoints);
+            ClusterBootstrap.Found found =
+                    ClusterBootstrap.ask(endpoints, connections.credentials());
             if (clusterId.isPresent() && !clusterId.get().equals(found.clusterId())) {
                 throw new MirachException(
                         ErrorCode.WRONG_CLUSTER,
@@ -346,7 +352,7 @@ final class MapFollower implements AutoCloseable {
                 addresses = image().metaAddresses();
                 return true;
             }
-            boolean pointless = e.code() == ErrorCode.NOT_INITIALISED;
+            boolean pointless = e.code() != ErrorCode.UNREACHABLE;
             if (pointless || System.nanoTime() - startDeadlineNanos >= 0) {
                 first.completeExceptionally(e);
             } else {

@@ -3,6 +3,7 @@ package io.mirach.client;
 import io.mirach.client.routing.RoutingConfig;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.client.transport.TransportConfig;
+import io.mirach.tls.Credentials;
 import java.time.Duration;
 import java.util.List;
 
@@ -111,6 +112,24 @@ public record MirachClientConfig(
                 maxRequests,
                 threads,
                 transport,
+                routing);
+    }
+
+    /** With a token, the gateway's name says whose it is. */
+    public MirachClientConfig with(Credentials credentials) {
+        return new MirachClientConfig(
+                endpoints,
+                credentials.holder(gateway),
+                host,
+                ownerSecret,
+                connectTimeout,
+                attachTimeout,
+                requestTimeout,
+                maxBytesInFlight,
+                maxBytesQueued,
+                maxRequests,
+                threads,
+                transport.with(credentials),
                 routing);
     }
 

@@ -19,12 +19,12 @@ import java.nio.file.Path;
  * Reads a configuration file as text, as editors save it: in UTF-8 or UTF-16, with or without a
  * byte-order mark. Other encodings are refused: what they mean cannot be told from the bytes.
  */
-final class ConfigText {
+public final class ConfigText {
     private static final char BYTE_ORDER_MARK = '\ufeff';
 
     private ConfigText() {}
 
-    static String read(Path file) {
+    public static String read(Path file) {
         byte[] bytes;
         try {
             bytes = Files.readAllBytes(file);

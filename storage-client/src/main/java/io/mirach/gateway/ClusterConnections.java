@@ -5,6 +5,7 @@ import io.mirach.client.MirachClientConfig;
 import io.mirach.client.MirachClients;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.protocol.HttpEndpoint;
+import io.mirach.tls.Credentials;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
@@ -14,7 +15,11 @@ final class ClusterConnections {
 
     /** A {@link ClusterConnector}. */
     static CompletableFuture<MirachClient> connect(
-            GatewayConfig config, String host, String ownerSecret, EventLoops loops) {
+            GatewayConfig config,
+            String host,
+            String ownerSecret,
+            Credentials credentials,
+            EventLoops loops) {
         return MirachClients.connect(
                 MirachClientConfig.of(
                                 config.endpoints().stream().map(HttpEndpoint::toString).toList(),
@@ -23,7 +28,8 @@ final class ClusterConnections {
                                 ownerSecret)
                         // Soon enough to say what is waited for.
                         .withConnectTimeout(Duration.ofSeconds(3))
-                        .withRequestTimeout(config.ioTimeout()),
+                        .withRequestTimeout(config.ioTimeout())
+                        .with(credentials),
                 loops);
     }
 }

@@ -2,6 +2,7 @@ package io.mirach.gateway;
 
 import io.mirach.client.MirachClient;
 import io.mirach.client.transport.EventLoops;
+import io.mirach.tls.Credentials;
 import java.util.concurrent.CompletableFuture;
 
 /** Makes the gateway's client of its cluster. */
@@ -14,5 +15,9 @@ interface ClusterConnector {
      * @param loops that the client runs on, and that outlive it
      */
     CompletableFuture<MirachClient> connect(
-            GatewayConfig config, String host, String ownerSecret, EventLoops loops);
+            GatewayConfig config,
+            String host,
+            String ownerSecret,
+            Credentials credentials,
+            EventLoops loops);
 }

@@ -20,7 +20,7 @@ import picocli.CommandLine.Spec;
         name = "gateway",
         description = "Show and run NBD gateways.",
         synopsisSubcommandLabel = "COMMAND",
-        subcommands = GatewayCommand.Start.class)
+        subcommands = {GatewayCommand.Start.class, GatewayJoinCommand.class})
 final class GatewayCommand {
     @Command(
             name = "start",

@@ -13,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /** Serves {@code /metrics} and {@code /healthz} of a gateway. Thread-safe. */
@@ -29,8 +30,13 @@ final class GatewayHttp implements AutoCloseable {
 
     /**
      * @param metrics the page for an Accept header, which may be null
+     * @param ownMachineOnly whether others get no metrics now. They name volumes, and no token can
+     *     guard them: it would be shown to a hypervisor, which may have been taken over.
      */
-    static GatewayHttp start(NodeAddress address, Function<String, Metrics.Page> metrics) {
+    static GatewayHttp start(
+            NodeAddress address,
+            Function<String, Metrics.Page> metrics,
+            BooleanSupplier ownMachineOnly) {
         HttpServer server;
         WebPageGuard guard;
         try {
@@ -55,12 +61,19 @@ final class GatewayHttp implements AutoCloseable {
         server.setExecutor(threads);
         server.createContext(
                 "/metrics",
-                exchange ->
+                exchange -> {
+                    if (ownMachineOnly.getAsBoolean()
+                            && !exchange.getRemoteAddress().getAddress().isLoopbackAddress()) {
+                        exchange.sendResponseHeaders(403, -1);
+                        exchange.close();
+                    } else {
                         answer(
                                 guard,
                                 exchange,
                                 "/metrics",
-                                metrics.apply(exchange.getRequestHeaders().getFirst("Accept"))));
+                                metrics.apply(exchange.getRequestHeaders().getFirst("Accept")));
+                    }
+                });
         Metrics.Page healthy =
                 new Metrics.Page("text/plain", "OK\n".getBytes(StandardCharsets.UTF_8));
         server.createContext("/healthz", exchange -> answer(guard, exchange, "/healthz", healthy));

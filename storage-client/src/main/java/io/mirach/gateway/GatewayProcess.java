@@ -5,9 +5,12 @@ import io.mirach.client.transport.EventLoops;
 import io.mirach.config.HostName;
 import io.mirach.metrics.Metrics;
 import io.mirach.model.Gateway;
+import io.mirach.model.trust.Trust;
 import io.mirach.nbd.NbdAddress;
 import io.mirach.nbd.NbdServer;
 import io.mirach.protocol.FutureFailure;
+import io.mirach.tls.Credentials;
+import io.mirach.tls.Keyring;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.List;
 import java.util.Optional;
@@ -31,6 +34,7 @@ final class GatewayProcess implements AutoCloseable {
     private final GatewayConfig config;
     private final String host;
     private final StateDir stateDir;
+    private final Keyring keyring;
     // NBD clients and nodes are served by the same few threads: a request changes hands less often.
     private final EventLoops loops;
     private final MirachClient client;
@@ -53,8 +57,10 @@ final class GatewayProcess implements AutoCloseable {
             GatewayConfig config,
             String host,
             StateDir stateDir,
+            Keyring keyring,
             EventLoops loops,
             MirachClient client) {
+        this.keyring = keyring;
         this.config = config;
         this.host = host;
         this.stateDir = stateDir;
@@ -74,8 +80,16 @@ final class GatewayProcess implements AutoCloseable {
         EventLoops loops = EventLoops.start("mirach-gateway", config.threads());
         GatewayProcess gateway = null;
         try {
-            MirachClient client = connect(config, host, stateDir.ownerSecret(), loops, connector);
-            gateway = new GatewayProcess(config, host, stateDir, loops, client);
+            Keyring keyring = Keyring.open(config.stateDir());
+            MirachClient client =
+                    connect(
+                            config,
+                            host,
+                            stateDir.ownerSecret(),
+                            Credentials.ofMachine(keyring),
+                            loops,
+                            connector);
+            gateway = new GatewayProcess(config, host, stateDir, keyring, loops, client);
             gateway.serve();
             return gateway;
         } catch (RuntimeException failure) {
@@ -93,11 +107,12 @@ final class GatewayProcess implements AutoCloseable {
             GatewayConfig config,
             String host,
             String ownerSecret,
+            Credentials credentials,
             EventLoops loops,
             ClusterConnector connector) {
         LOG.info("gateway {} connects to {}", config.name(), config.endpoints());
         try {
-            return connector.connect(config, host, ownerSecret, loops).join();
+            return connector.connect(config, host, ownerSecret, credentials, loops).join();
         } catch (CompletionException failure) {
             throw FutureFailure.named(failure);
         }
@@ -110,7 +125,12 @@ final class GatewayProcess implements AutoCloseable {
         }
         following = client.onImage(exports::follow);
         config.listen().forEach(server::listen);
-        http = config.httpAddress().map(address -> GatewayHttp.start(address, metrics::page));
+        http =
+                config.httpAddress()
+                        .map(
+                                address ->
+                                        GatewayHttp.start(
+                                                address, metrics::page, this::isInClosedCluster));
         announcer.scheduleWithFixedDelay(
                 this::tick, 0, GatewayConfig.ANNOUNCE_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
         LOG.info(
@@ -127,9 +147,14 @@ final class GatewayProcess implements AutoCloseable {
         }
     }
 
+    private boolean isInClosedCluster() {
+        return keyring.trust().filter(Trust::closed).isPresent();
+    }
+
     private void tick() {
         exports.retryOrders();
         try {
+            keyring.reloadUnlessJoined();
             client.registerGateway(
                             new Gateway(config.name(), host, nbdUris()),
                             exports.ended(),

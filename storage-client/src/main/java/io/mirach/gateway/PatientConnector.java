@@ -5,6 +5,7 @@ import io.mirach.client.transport.EventLoops;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
+import io.mirach.tls.Credentials;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -22,7 +23,7 @@ final class PatientConnector implements ClusterConnector {
     private static final Duration PAUSE = Duration.ofSeconds(1);
     private static final Duration REMINDER = Duration.ofMinutes(5);
 
-    /** A cluster that starts, or is about to be made. */
+    /** A cluster that starts, is about to be made, or is about to be joined. */
     private static final Set<ErrorCode> PASSING =
             Set.of(
                     ErrorCode.UNREACHABLE,
@@ -30,7 +31,8 @@ final class PatientConnector implements ClusterConnector {
                     ErrorCode.SHUTTING_DOWN,
                     ErrorCode.NOT_READY,
                     ErrorCode.NOT_LEADER,
-                    ErrorCode.NOT_INITIALISED);
+                    ErrorCode.NOT_INITIALISED,
+                    ErrorCode.UNAUTHENTICATED);
 
     private final ClusterConnector once;
     private final Duration pause;
@@ -46,9 +48,13 @@ final class PatientConnector implements ClusterConnector {
 
     @Override
     public CompletableFuture<MirachClient> connect(
-            GatewayConfig config, String host, String ownerSecret, EventLoops loops) {
+            GatewayConfig config,
+            String host,
+            String ownerSecret,
+            Credentials credentials,
+            EventLoops loops) {
         CompletableFuture<MirachClient> connected = new CompletableFuture<>();
-        new Attempts(config, host, ownerSecret, loops, connected).next();
+        new Attempts(config, host, ownerSecret, credentials, loops, connected).next();
         return connected;
     }
 
@@ -57,6 +63,7 @@ final class PatientConnector implements ClusterConnector {
         private final GatewayConfig config;
         private final String host;
         private final String ownerSecret;
+        private final Credentials credentials;
         private final EventLoops loops;
         private final CompletableFuture<MirachClient> connected;
         private String saidWhy = "";
@@ -66,17 +73,25 @@ final class PatientConnector implements ClusterConnector {
                 GatewayConfig config,
                 String host,
                 String ownerSecret,
+                Credentials credentials,
                 EventLoops loops,
                 CompletableFuture<MirachClient> connected) {
             this.config = config;
             this.host = host;
             this.ownerSecret = ownerSecret;
+            this.credentials = credentials;
             this.loops = loops;
             this.connected = connected;
         }
 
         private void next() {
-            once.connect(config, host, ownerSecret, loops)
+            try {
+                credentials.keyring().reloadUnlessJoined();
+            } catch (MirachException e) {
+                connected.completeExceptionally(e);
+                return;
+            }
+            once.connect(config, host, ownerSecret, credentials, loops)
                     .whenComplete(
                             (client, failure) -> {
                                 if (failure == null) {

@@ -2,21 +2,19 @@ package io.mirach.gateway;
 
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.tls.PrivateFiles;
+import io.mirach.tls.Token;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.security.SecureRandom;
-import java.util.HexFormat;
 import java.util.Set;
 
 /**
@@ -93,31 +91,16 @@ final class StateDir implements AutoCloseable {
             }
             return secret;
         } catch (NoSuchFileException firstStart) {
-            return newSecret(folder, file);
+            return newSecret(file);
         }
     }
 
     /**
      * Durable before its first use: an attachment made under a lost secret could not be resumed.
      */
-    private static String newSecret(Path folder, Path file) throws IOException {
-        byte[] random = new byte[SECRET_BYTES];
-        new SecureRandom().nextBytes(random);
-        String secret = HexFormat.of().formatHex(random);
-        Path unfinished = folder.resolve(SECRET_FILE + ".new");
-        Files.deleteIfExists(unfinished);
-        try (FileChannel channel =
-                FileChannel.open(
-                        unfinished,
-                        Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-                        onlyOwner("rw-------"))) {
-            channel.write(StandardCharsets.US_ASCII.encode(secret + "\n"));
-            channel.force(true);
-        }
-        Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE);
-        try (FileChannel directory = FileChannel.open(folder, StandardOpenOption.READ)) {
-            directory.force(true);
-        }
+    private static String newSecret(Path file) throws IOException {
+        String secret = Token.newSecret();
+        PrivateFiles.replace(file, secret + "\n");
         return secret;
     }
 

@@ -12,13 +12,16 @@ import java.util.OptionalInt;
  */
 public record ClusterLevel(int inForce, int required) {
     /** The highest level that this build can work at. It works at all lower ones, too. */
-    public static final int NEWEST = 2;
+    public static final int NEWEST = 3;
 
     /**
      * From this level on only the meta group has the whole map, and snapshots are records of their
      * own.
      */
     public static final int MAP_IN_PARTS = 2;
+
+    /** From this level on a cluster can have keys, tokens and an audit log. */
+    public static final int TRUST = 3;
 
     /** As programs tell it in their messages. Those of level 0 tell nothing. */
     public static final OptionalInt TOLD = OptionalInt.of(NEWEST);

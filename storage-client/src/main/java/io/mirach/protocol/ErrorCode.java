@@ -72,6 +72,8 @@ public enum ErrorCode {
     NO_SUCH_GATEWAY(65, Handling.FAIL),
     NOT_ENOUGH_NODES(66, Handling.FAIL),
     NOT_ATTACHED(67, Handling.FAIL),
+    /** No key, token or code has that name. */
+    NO_SUCH_ACCESS(68, Handling.FAIL),
 
     INVALID_ARGUMENT(80, Handling.FAIL),
     UNSUPPORTED_VERSION(81, Handling.FAIL),
@@ -83,7 +85,9 @@ public enum ErrorCode {
     /** The name is that of another volume or snapshot than the one that the request was for. */
     PRECONDITION_FAILED(87, Handling.FAIL),
     /** Whoever asks may not do that. */
-    FORBIDDEN(88, Handling.FAIL);
+    FORBIDDEN(88, Handling.FAIL),
+    /** It is not known who asks. */
+    UNAUTHENTICATED(89, Handling.FAIL);
 
     /** What the one who asked does next. */
     public enum Handling {

@@ -19,6 +19,7 @@ public final class FrameDecoder extends ChannelInboundHandlerAdapter {
     // Gathers the header; request headers use its first 16 bytes.
     private final ByteBuf header = Unpooled.buffer(Frame.REPLY_HEADER_BYTES);
     private boolean broken;
+    private int maxBodyBytes = Frame.MAX_BODY_BYTES;
 
     // The frame whose header was read, while its body is incomplete.
     private boolean inBody;
@@ -28,6 +29,11 @@ public final class FrameDecoder extends ChannelInboundHandlerAdapter {
     private int error;
     private int bodyBytes;
     private ByteBuf body;
+
+    /** From the next frame on. */
+    public void limit(int bodyBytes) {
+        maxBodyBytes = bodyBytes;
+    }
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
@@ -76,11 +82,11 @@ public final class FrameDecoder extends ChannelInboundHandlerAdapter {
         if ((flags & ~Frame.FLAG_REPLY) != 0 || length < 0) {
             return fail(ctx, ErrorCode.MALFORMED, "frame with flags " + flags);
         }
-        if (length > Frame.MAX_BODY_BYTES) {
+        if (length > maxBodyBytes) {
             return fail(
                     ctx,
                     ErrorCode.FRAME_TOO_LARGE,
-                    "a message of " + length + " bytes; at most " + Frame.MAX_BODY_BYTES);
+                    "a message of " + length + " bytes; at most " + maxBodyBytes);
         }
         gather(in, headerBytes);
         if (header.writerIndex() < headerBytes) {

@@ -47,6 +47,11 @@ public final class JsonBody {
         return deflated(json, allocator);
     }
 
+    /** Whether reading it takes more memory than it is long. Borrows the body. */
+    public static boolean isCompressed(ByteBuf body) {
+        return body.isReadable() && body.getUnsignedByte(body.readerIndex()) == FORMAT_DEFLATED;
+    }
+
     private static ByteBuf deflated(byte[] json, ByteBufAllocator allocator) {
         byte[] compressed = new byte[Frame.MAX_BODY_BYTES - 5];
         Deflater deflater = new Deflater(Deflater.BEST_SPEED);

@@ -1,65 +1,81 @@
 package io.mirach.protocol;
 
+import io.mirach.model.trust.Permission;
 import java.util.Optional;
 
 /** What a frame asks for. Numbers go over the wire and never change. */
 public enum Opcode {
     /** First on every connection; body {@link io.mirach.protocol.cluster.Hello}. */
-    HELLO(1),
-    PING(2),
+    HELLO(1, Permission.LOCATE),
+    PING(2, Permission.LOCATE),
 
-    WRITE(16),
-    ZERO(17),
-    READ(18),
-    BLOCK_STATUS(19),
+    WRITE(16, Permission.USE_BLOCKS),
+    ZERO(17, Permission.USE_BLOCKS),
+    READ(18, Permission.USE_BLOCKS),
+    BLOCK_STATUS(19, Permission.USE_BLOCKS),
 
     /** Long poll for a newer cluster map. */
-    GET_MAP(32),
-    REGISTER_GATEWAY(33),
-    ATTACH(34),
-    DETACH(35),
+    GET_MAP(32, Permission.USE_BLOCKS),
+    REGISTER_GATEWAY(33, Permission.OFFER),
+    ATTACH(34, Permission.USE_BLOCKS),
+    DETACH(35, Permission.USE_BLOCKS),
     /** One gateway's sign of life for all of its attachments. */
-    RENEW_ATTACHMENTS(36),
+    RENEW_ATTACHMENTS(36, Permission.USE_BLOCKS),
 
     /** What a node outside of the meta group needs to know of some volumes. */
-    GET_HEADS(37),
+    GET_HEADS(37, Permission.REPLICATE),
+    /** Long poll for whom the cluster trusts. */
+    GET_TRUST(38, Permission.FOLLOW_TRUST),
+    /** A new certificate for the caller's key. */
+    CERTIFY(39, Permission.RENEW),
 
     /** A node's heartbeat to the meta leader. */
-    HEARTBEAT(48),
+    HEARTBEAT(48, Permission.REPLICATE),
     /** A change of the cluster map, passed on to the meta leader. */
-    META_CHANGE(49),
+    META_CHANGE(49, Permission.REPLICATE),
     /** Create or remove the receiver's replica of a group. */
-    CREATE_REPLICA(50),
-    REMOVE_REPLICA(51),
+    CREATE_REPLICA(50, Permission.REPLICATE),
+    REMOVE_REPLICA(51, Permission.REPLICATE),
     /**
      * Log an order in a placement group (open or drop a volume, set an admission): sent to its
      * leader.
      */
-    GROUP_ORDER(52),
-    TRANSFER_LEADERSHIP(53),
+    GROUP_ORDER(52, Permission.REPLICATE),
+    TRANSFER_LEADERSHIP(53, Permission.REPLICATE),
     /** Read-lease claims, see io.mirach.raft.ReadLease. */
-    LEASE_CLAIMS(54),
+    LEASE_CLAIMS(54, Permission.REPLICATE),
     /** What each volume stores in the receiver's replicas of some groups. */
-    STORED_BYTES(55),
+    STORED_BYTES(55, Permission.REPLICATE),
     /** A replica is brought up from the state of the group's leader: begin, read on, end. */
-    BACKFILL_OPEN(56),
-    BACKFILL_READ(57),
-    BACKFILL_CLOSE(58),
+    BACKFILL_OPEN(56, Permission.REPLICATE),
+    BACKFILL_READ(57, Permission.REPLICATE),
+    BACKFILL_CLOSE(58, Permission.REPLICATE),
     /** Change who belongs to a group that the receiver leads. */
-    CHANGE_MEMBERS(59),
+    CHANGE_MEMBERS(59, Permission.REPLICATE),
     /** Create the receiver's replica of a group that others have, to follow without a vote. */
-    CREATE_LEARNER(60),
+    CREATE_LEARNER(60, Permission.REPLICATE),
     /** What a replica of the receiver's holds as of one entry of its log, as a digest. */
-    DIGEST(61),
+    DIGEST(61, Permission.REPLICATE),
     /** What the receiver's replica holds of a block that is damaged elsewhere. */
-    COPY_BLOCK(62),
+    COPY_BLOCK(62, Permission.REPLICATE),
     /** Go on as another group from what the receiver's replica of a group without majority has. */
-    SUCCEED_REPLICA(63);
+    SUCCEED_REPLICA(63, Permission.REPLICATE),
+    /** What the receiver says of its key, its trust, its callers and its audit log. */
+    INSPECT(64, Permission.REPLICATE),
+    /** Whether a caller may use the blocks of a volume; to a member of the meta group. */
+    MAY_USE(65, Permission.REPLICATE);
 
     private final int number;
+    private final Permission permission;
 
-    Opcode(int number) {
+    Opcode(int number, Permission permission) {
+        this.permission = permission;
         this.number = number;
+    }
+
+    /** What its sender must have. */
+    public Permission permission() {
+        return permission;
     }
 
     public int number() {

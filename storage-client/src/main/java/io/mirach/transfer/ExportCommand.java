@@ -270,8 +270,8 @@ final class ExportCommand implements Callable<Integer> {
     private VolumeConnection connect() throws InterruptedException {
         try {
             return snapshot.isPresent()
-                    ? VolumeConnection.ofSnapshot(api.endpoints(), snapshot.get())
-                    : VolumeConnection.attached(api.endpoints(), name, Attachment.Mode.READ_ONLY);
+                    ? VolumeConnection.ofSnapshot(api.client(), snapshot.get())
+                    : VolumeConnection.attached(api.client(), name, Attachment.Mode.READ_ONLY);
         } catch (MirachException e) {
             if (e.code() == ErrorCode.VOLUME_IN_USE) {
                 throw new MirachException(e.code(), e.getMessage(), e)

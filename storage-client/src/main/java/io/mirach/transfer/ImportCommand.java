@@ -375,7 +375,7 @@ final class ImportCommand implements Callable<Integer> {
     }
 
     private VolumeConnection attached() throws InterruptedException {
-        return VolumeConnection.attached(api.endpoints(), name, Attachment.Mode.READ_WRITE);
+        return VolumeConnection.attached(api.client(), name, Attachment.Mode.READ_WRITE);
     }
 
     private Progress progress() {

@@ -1,5 +1,6 @@
 package io.mirach.transfer;
 
+import io.mirach.admin.AdminClient;
 import io.mirach.client.AttachedVolume;
 import io.mirach.client.MirachClient;
 import io.mirach.client.MirachClientConfig;
@@ -40,12 +41,9 @@ final class VolumeConnection implements AutoCloseable {
     }
 
     private <V extends VolumeIo> VolumeConnection(
-            List<HttpEndpoint> endpoints,
-            Opening<V> opening,
-            Function<V, CompletableFuture<Void>> closing)
+            AdminClient cluster, Opening<V> opening, Function<V, CompletableFuture<Void>> closing)
             throws InterruptedException {
-        CompletableFuture<MirachClient> connecting =
-                MirachClients.connect(config(endpoints), loops);
+        CompletableFuture<MirachClient> connecting = MirachClients.connect(config(cluster), loops);
         CompletableFuture<V> coming = connecting.thenCompose(opening::by);
         try {
             V opened = get(coming);
@@ -76,18 +74,17 @@ final class VolumeConnection implements AutoCloseable {
     }
 
     /** Attaches it, so that nobody else writes to it meanwhile; VOLUME_IN_USE says who does. */
-    static VolumeConnection attached(
-            List<HttpEndpoint> endpoints, String name, Attachment.Mode mode)
+    static VolumeConnection attached(AdminClient cluster, String name, Attachment.Mode mode)
             throws InterruptedException {
         return new VolumeConnection(
-                endpoints, client -> client.attach(name, mode), AttachedVolume::detach);
+                cluster, client -> client.attach(name, mode), AttachedVolume::detach);
     }
 
     /** Opens a snapshot, which nobody needs to be kept from. */
-    static VolumeConnection ofSnapshot(List<HttpEndpoint> endpoints, SnapshotName name)
+    static VolumeConnection ofSnapshot(AdminClient cluster, SnapshotName name)
             throws InterruptedException {
         return new VolumeConnection(
-                endpoints,
+                cluster,
                 client -> client.openSnapshot(name),
                 snapshot -> {
                     snapshot.close();
@@ -95,13 +92,14 @@ final class VolumeConnection implements AutoCloseable {
                 });
     }
 
-    private static MirachClientConfig config(List<HttpEndpoint> endpoints) {
+    private static MirachClientConfig config(AdminClient cluster) {
         return MirachClientConfig.of(
-                endpoints.stream().map(HttpEndpoint::toString).toList(),
-                // Its own name: another one beside it must not take the attachment over.
-                "transfer-" + UUID.randomUUID().toString().substring(0, 8),
-                "mirach-transfer",
-                UUID.randomUUID().toString());
+                        cluster.endpoints().stream().map(HttpEndpoint::toString).toList(),
+                        // Its own name: another one beside it must not take the attachment over.
+                        "transfer-" + UUID.randomUUID().toString().substring(0, 8),
+                        "mirach-transfer",
+                        UUID.randomUUID().toString())
+                .with(cluster.credentials());
     }
 
     VolumeIo volume() {

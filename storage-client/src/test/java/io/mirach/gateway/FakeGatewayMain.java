@@ -12,7 +12,7 @@ final class FakeGatewayMain {
         cluster.addVolume("alpha");
         GatewayCommand.Start start =
                 new GatewayCommand.Start(
-                        (config, host, secret, loops) ->
+                        (config, host, secret, credentials, loops) ->
                                 CompletableFuture.completedFuture(cluster));
         System.exit(new CommandLine(start).execute(args));
     }

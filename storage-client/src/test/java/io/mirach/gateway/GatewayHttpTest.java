@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class GatewayHttpTest {
     private final GatewayMetrics metrics = new GatewayMetrics();
     private final GatewayHttp http =
-            GatewayHttp.start(new NodeAddress("127.0.0.1", 0), metrics::page);
+            GatewayHttp.start(new NodeAddress("127.0.0.1", 0), metrics::page, () -> false);
     private final HttpClient client = HttpClient.newHttpClient();
 
     @AfterEach
@@ -120,7 +120,9 @@ class GatewayHttpTest {
         assertThatThrownBy(
                         () ->
                                 GatewayHttp.start(
-                                        new NodeAddress("127.0.0.1", http.port()), metrics::page))
+                                        new NodeAddress("127.0.0.1", http.port()),
+                                        metrics::page,
+                                        () -> false))
                 .isInstanceOf(MirachException.class)
                 .hasMessageContaining("http-address: cannot listen on 127.0.0.1:" + http.port());
     }

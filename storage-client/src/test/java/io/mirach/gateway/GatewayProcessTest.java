@@ -65,7 +65,7 @@ class GatewayProcessTest {
         gateway =
                 GatewayProcess.start(
                         config(listen),
-                        (config, host, secret, loops) ->
+                        (config, host, secret, credentials, loops) ->
                                 CompletableFuture.completedFuture(cluster));
     }
 
@@ -168,7 +168,7 @@ class GatewayProcessTest {
                         () ->
                                 GatewayProcess.start(
                                         config("tcp://127.0.0.1:0"),
-                                        (config, host, secret, loops) ->
+                                        (config, host, secret, credentials, loops) ->
                                                 CompletableFuture.failedFuture(unreachable)))
                 .isSameAs(unreachable);
         try (StateDir free = StateDir.open(folder.resolve("state"))) {

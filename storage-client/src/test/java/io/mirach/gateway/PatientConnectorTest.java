@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mirach.client.MirachClient;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.tls.Credentials;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -20,13 +21,13 @@ class PatientConnectorTest {
 
     private MirachClient connect() throws Exception {
         return new PatientConnector(
-                        (config, host, secret, loops) ->
+                        (config, host, secret, credentials, loops) ->
                                 failures.isEmpty()
                                         ? CompletableFuture.completedFuture(cluster)
                                         : CompletableFuture.failedFuture(
                                                 new MirachException(failures.remove(), "not yet")),
                         Duration.ofMillis(1))
-                .connect(null, "host", "secret", null)
+                .connect(null, "host", "secret", Credentials.NONE, null)
                 .get(30, TimeUnit.SECONDS);
     }
 

@@ -28,10 +28,10 @@ class WireNumbersTest {
                                 + " OVER_QUOTA=51 NO_SUCH_PROJECT=52"
                                 + " NOT_INITIALISED=60 ALREADY_INITIALISED=61 WRONG_CLUSTER=62"
                                 + " NO_SUCH_NODE=63 NO_SUCH_PLACEMENT_GROUP=64 NO_SUCH_GATEWAY=65"
-                                + " NOT_ENOUGH_NODES=66 NOT_ATTACHED=67 INVALID_ARGUMENT=80"
+                                + " NOT_ENOUGH_NODES=66 NOT_ATTACHED=67 NO_SUCH_ACCESS=68 INVALID_ARGUMENT=80"
                                 + " UNSUPPORTED_VERSION=81 MALFORMED=82 FRAME_TOO_LARGE=83"
                                 + " INTERNAL=84 CONFLICT=85 INVALID_CONFIG=86"
-                                + " PRECONDITION_FAILED=87 FORBIDDEN=88");
+                                + " PRECONDITION_FAILED=87 FORBIDDEN=88 UNAUTHENTICATED=89");
     }
 
     @Test
@@ -43,12 +43,12 @@ class WireNumbersTest {
         assertThat(numbers)
                 .isEqualTo(
                         "HELLO=1 PING=2 WRITE=16 ZERO=17 READ=18 BLOCK_STATUS=19 GET_MAP=32"
-                                + " REGISTER_GATEWAY=33 ATTACH=34 DETACH=35 RENEW_ATTACHMENTS=36 GET_HEADS=37 HEARTBEAT=48"
+                                + " REGISTER_GATEWAY=33 ATTACH=34 DETACH=35 RENEW_ATTACHMENTS=36 GET_HEADS=37 GET_TRUST=38 CERTIFY=39 HEARTBEAT=48"
                                 + " META_CHANGE=49 CREATE_REPLICA=50 REMOVE_REPLICA=51"
                                 + " GROUP_ORDER=52 TRANSFER_LEADERSHIP=53 LEASE_CLAIMS=54"
                                 + " STORED_BYTES=55 BACKFILL_OPEN=56 BACKFILL_READ=57"
                                 + " BACKFILL_CLOSE=58 CHANGE_MEMBERS=59 CREATE_LEARNER=60 DIGEST=61 COPY_BLOCK=62"
-                                + " SUCCEED_REPLICA=63");
+                                + " SUCCEED_REPLICA=63 INSPECT=64 MAY_USE=65");
     }
 
     @Test

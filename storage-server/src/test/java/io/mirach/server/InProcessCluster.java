@@ -19,6 +19,7 @@ import io.mirach.server.chunk.ChunkServiceConfig;
 import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.node.NodeConfig;
 import io.mirach.server.store.StoreConfig;
+import io.mirach.tls.Credentials;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,6 +36,8 @@ public final class InProcessCluster implements AutoCloseable {
     private final List<NodeConfig> configs = new ArrayList<>();
     private final StorageServer[] servers;
     private final List<MirachClient> clients = new ArrayList<>();
+
+    private Credentials credentials = Credentials.NONE;
 
     /** What nodes said when they could not go on. */
     public final List<String> failures = new CopyOnWriteArrayList<>();
@@ -124,6 +127,16 @@ public final class InProcessCluster implements AutoCloseable {
                         old.eventLoops()));
     }
 
+    /** A node has another configuration; it must be stopped. */
+    public void reconfigure(int index, UnaryOperator<NodeConfig> change) {
+        configs.set(index, change.apply(configs.get(index)));
+    }
+
+    /** Of the admin clients from now on. */
+    public void callAs(Credentials user) {
+        credentials = user;
+    }
+
     public int size() {
         return servers.length;
     }
@@ -175,6 +188,7 @@ public final class InProcessCluster implements AutoCloseable {
     public AdminClient admin() {
         return new AdminClient(
                 httpAddresses().stream().map(HttpEndpoint::parse).toList(),
+                credentials,
                 Duration.ofSeconds(15),
                 Duration.ofSeconds(90));
     }
@@ -182,6 +196,7 @@ public final class InProcessCluster implements AutoCloseable {
     public AdminClient admin(int index) {
         return new AdminClient(
                 List.of(HttpEndpoint.parse(httpAddresses().get(index))),
+                credentials,
                 Duration.ofSeconds(15),
                 Duration.ofSeconds(90));
     }

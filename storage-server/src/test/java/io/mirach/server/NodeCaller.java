@@ -9,6 +9,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
+import io.mirach.tls.Credentials;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.time.Duration;
@@ -21,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /** Says to the nodes what no ordinary client would. Thread-safe. */
-final class NodeCaller implements AutoCloseable {
+public final class NodeCaller implements AutoCloseable {
     private static final Duration ATTEMPT = Duration.ofSeconds(30);
     // Another node may lead.
     private static final Set<ErrorCode> ELSEWHERE =
@@ -32,23 +33,32 @@ final class NodeCaller implements AutoCloseable {
                     ErrorCode.NO_SUCH_PLACEMENT_GROUP);
 
     private final EventLoops loops = EventLoops.start("caller", 1);
-    private final NodeConnections connections =
-            new NodeConnections(loops, TransportConfig.DEFAULT, "caller", Optional::empty);
+    private final NodeConnections connections;
     private final List<String> nodes;
 
-    NodeCaller(ClusterImage image) {
+    public NodeCaller(ClusterImage image) {
+        this(image, Credentials.NONE);
+    }
+
+    public NodeCaller(ClusterImage image, Credentials credentials) {
+        connections =
+                new NodeConnections(
+                        loops,
+                        TransportConfig.DEFAULT.with(credentials),
+                        "caller",
+                        Optional::empty);
         nodes = image.nodes().values().stream().map(StorageNode::nativeAddress).toList();
     }
 
     /** Completes with the leader's answer, which is looked for at one node after the other. */
-    CompletableFuture<Void> ask(Opcode opcode, Object message) {
+    public CompletableFuture<Void> ask(Opcode opcode, Object message) {
         return ask(opcode, () -> JsonBody.encode(message, ByteBufAllocator.DEFAULT));
     }
 
     /**
      * @param body a new one for each node
      */
-    CompletableFuture<Void> ask(Opcode opcode, Supplier<ByteBuf> body) {
+    public CompletableFuture<Void> ask(Opcode opcode, Supplier<ByteBuf> body) {
         return ask(opcode, body, 0);
     }
 

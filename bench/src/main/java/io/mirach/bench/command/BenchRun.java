@@ -6,6 +6,7 @@ import io.mirach.bench.command.BenchReport.Network;
 import io.mirach.bench.command.BenchReport.WarmUp;
 import io.mirach.cli.ByteSize;
 import io.mirach.cli.CliContext;
+import io.mirach.cli.ClusterChoice;
 import io.mirach.cli.OrderlyEnd;
 import io.mirach.cli.Progress;
 import io.mirach.client.transport.EventLoops;
@@ -135,11 +136,12 @@ final class BenchRun {
         return request.devFolder().orElseGet(context::devFolder).toAbsolutePath().normalize();
     }
 
-    private List<HttpEndpoint> endpoints() {
+    private AdminClient cluster() {
         if (request.endpoint().isPresent() || request.devFolder().isEmpty()) {
-            return context.endpoints(request.endpoint());
+            return new ClusterChoice(context, request.endpoint()).client();
         }
         return devEndpoints()
+                .map(AdminClient::new)
                 .orElseThrow(
                         () ->
                                 new MirachException(
@@ -179,7 +181,7 @@ final class BenchRun {
     }
 
     private boolean isAskedForDev(List<HttpEndpoint> dev) {
-        return request.uri().isEmpty() && endpoints().equals(dev)
+        return request.uri().isEmpty() && cluster().endpoints().equals(dev)
                 || request.uri().isPresent() && request.devFolder().isPresent();
     }
 
@@ -191,12 +193,10 @@ final class BenchRun {
             opened = Optional.of(new NbdTarget(request.uri().get(), loops));
             return request.uriText();
         }
-        List<HttpEndpoint> endpoints = endpoints();
+        AdminClient cluster = cluster();
         String name = request.nativeVolume().orElse("");
         if (request.isTemporary()) {
-            TemporaryVolume made =
-                    new TemporaryVolume(
-                            new AdminClient(endpoints), new Progress(err, context.clock()));
+            TemporaryVolume made = new TemporaryVolume(cluster, new Progress(err, context.clock()));
             temporary = Optional.of(made);
             end.leaves(
                     "a temporary volume may still be there; remove it with: "
@@ -205,8 +205,8 @@ final class BenchRun {
             name = made.name();
         }
         if (request.isNative()) {
-            List<String> addresses = endpoints.stream().map(HttpEndpoint::toString).toList();
-            opened = Optional.of(new NativeTarget(addresses, name, !mayWrite(), loops));
+
+            opened = Optional.of(new NativeTarget(cluster, name, !mayWrite(), loops));
             return name;
         }
         String uri = preferred(temporary.orElseThrow().export(request.gateway()));
@@ -318,7 +318,7 @@ final class BenchRun {
             return List.of();
         }
         try {
-            return NodePings.measure(new AdminClient(endpoints()).nodes(), loops);
+            return NodePings.measure(cluster(), loops);
         } catch (MirachException e) {
             notes.add("no node was pinged: " + e.getMessage());
             return List.of();

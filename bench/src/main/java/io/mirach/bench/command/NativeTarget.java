@@ -1,11 +1,13 @@
 package io.mirach.bench.command;
 
+import io.mirach.admin.AdminClient;
 import io.mirach.client.AttachedVolume;
 import io.mirach.client.MirachClient;
 import io.mirach.client.MirachClientConfig;
 import io.mirach.client.MirachClients;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.model.Attachment;
+import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.EventLoop;
@@ -25,12 +27,9 @@ final class NativeTarget implements LoadTarget {
     private final AttachedVolume volume;
     private final EventLoop loop;
 
-    /**
-     * Connects and attaches.
-     *
-     * @param endpoints nodes' HTTP addresses
-     */
-    NativeTarget(List<String> endpoints, String volumeName, boolean readOnly, EventLoops loops) {
+    /** Connects and attaches. */
+    NativeTarget(AdminClient cluster, String volumeName, boolean readOnly, EventLoops loops) {
+        List<String> endpoints = cluster.endpoints().stream().map(HttpEndpoint::toString).toList();
         // A name of its own: a second bench beside it must not take this one's attachment over.
         String gateway = "bench-" + UUID.randomUUID().toString().substring(0, 8);
         loop = loops.next();
@@ -38,10 +37,11 @@ final class NativeTarget implements LoadTarget {
                 Waiting.get(
                         MirachClients.connect(
                                 MirachClientConfig.of(
-                                        endpoints,
-                                        gateway,
-                                        "mirach-bench",
-                                        UUID.randomUUID().toString()),
+                                                endpoints,
+                                                gateway,
+                                                "mirach-bench",
+                                                UUID.randomUUID().toString())
+                                        .with(cluster.credentials()),
                                 loops),
                         CONNECT_LIMIT_SECONDS,
                         String.join(",", endpoints));

@@ -1,5 +1,6 @@
 package io.mirach.bench.command;
 
+import io.mirach.admin.AdminClient;
 import io.mirach.admin.NodeSummary;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.client.transport.NodeConnections;
@@ -27,12 +28,15 @@ final class NodePings {
      */
     record Ping(String node, String address, double p50Micros, double p99Micros, String failure) {}
 
-    static List<Ping> measure(List<NodeSummary> nodes, EventLoops loops) {
+    static List<Ping> measure(AdminClient cluster, EventLoops loops) {
         List<Ping> pings = new ArrayList<>();
         try (NodeConnections connections =
                 new NodeConnections(
-                        loops, TransportConfig.DEFAULT, "mirach-bench", Optional::empty)) {
-            for (NodeSummary node : nodes) {
+                        loops,
+                        TransportConfig.DEFAULT.with(cluster.credentials()),
+                        "mirach-bench",
+                        Optional::empty)) {
+            for (NodeSummary node : cluster.nodes()) {
                 pings.add(measure(connections, node));
             }
         }

@@ -29,21 +29,33 @@ class ArchitectureTest {
 
     @ArchTest static final ArchRule modelKnowsNothing = knowsOnly("model");
     @ArchTest static final ArchRule protocol = knowsOnly("protocol", "model");
-    @ArchTest static final ArchRule client = knowsOnly("client", "protocol", "model");
+    @ArchTest static final ArchRule tls = knowsOnly("tls", "protocol", "model");
+    @ArchTest static final ArchRule client = knowsOnly("client", "tls", "protocol", "model");
     @ArchTest static final ArchRule nbd = knowsOnly("nbd", "client", "protocol", "model");
 
     @ArchTest static final ArchRule config = knowsOnly("config", "protocol");
 
     @ArchTest
     static final ArchRule gateway =
-            knowsOnly("gateway", "nbd", "client", "config", "metrics", "protocol", "model");
+            knowsOnly(
+                    "gateway",
+                    "nbd",
+                    "client",
+                    "admin",
+                    "tls",
+                    "config",
+                    "metrics",
+                    "protocol",
+                    "model");
 
     @ArchTest
     static final ArchRule transfer =
-            knowsOnly("transfer", "nbd", "client", "admin", "cli", "protocol", "model");
+            knowsOnly("transfer", "nbd", "client", "admin", "cli", "tls", "protocol", "model");
 
-    @ArchTest static final ArchRule admin = knowsOnly("admin", "protocol", "model");
-    @ArchTest static final ArchRule cli = knowsOnly("cli", "admin", "config", "protocol", "model");
+    @ArchTest static final ArchRule admin = knowsOnly("admin", "tls", "protocol", "model");
+
+    @ArchTest
+    static final ArchRule cli = knowsOnly("cli", "admin", "config", "tls", "protocol", "model");
 
     /** The program finds its commands; it does not know them. */
     @ArchTest
@@ -83,6 +95,13 @@ class ArchitectureTest {
                     .that(not(resideInAPackage("io.mirach.server.store..")))
                     .should()
                     .dependOnClassesThat(resideInAPackage("org.rocksdb.."));
+
+    @ArchTest
+    static final ArchRule bouncyCastleOnlyIssues =
+            noClasses()
+                    .that(not(resideInAPackage("io.mirach.server.security")))
+                    .should()
+                    .dependOnClassesThat(resideInAPackage("org.bouncycastle.."));
 
     @ArchTest
     static final ArchRule storeHasNoCycles =

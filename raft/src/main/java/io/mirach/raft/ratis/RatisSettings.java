@@ -113,7 +113,7 @@ final class RatisSettings {
                 Math.toIntExact(message),
                 config.electionTimeoutMax().toMillis(),
                 guard,
-                config.connectionSetup());
+                config.connections());
     }
 
     private static TimeDuration time(Duration duration) {

@@ -69,6 +69,6 @@ final class CrashingProcess {
                 quick.maxQueuedBytes(),
                 2 << 20,
                 quick.logRetentionBytes(),
-                quick.connectionSetup());
+                quick.connections());
     }
 }

@@ -236,7 +236,7 @@ class FailoverIT {
                 quick.maxQueuedBytes(),
                 quick.checkpointBytes(),
                 quick.logRetentionBytes(),
-                quick.connectionSetup());
+                quick.connections());
     }
 
     @Test
@@ -286,7 +286,7 @@ class FailoverIT {
                 quick.maxQueuedBytes(),
                 bytes,
                 quick.logRetentionBytes(),
-                quick.connectionSetup());
+                quick.connections());
     }
 
     @Test

@@ -59,7 +59,7 @@ class LaggingFollowerIT {
                 quick.maxQueuedBytes(),
                 CHECKPOINT_BYTES,
                 retentionBytes,
-                quick.connectionSetup());
+                quick.connections());
     }
 
     private static void write(ReplicatedLog<Receipt> log, long bytes) {

@@ -64,7 +64,7 @@ class ReplicatedLogIT {
                 MAX_QUEUED_BYTES,
                 quick.checkpointBytes(),
                 quick.logRetentionBytes(),
-                quick.connectionSetup());
+                quick.connections());
     }
 
     @AfterAll

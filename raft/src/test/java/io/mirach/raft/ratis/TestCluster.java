@@ -177,7 +177,7 @@ final class TestCluster implements AutoCloseable {
                 config.maxQueuedBytes(),
                 config.checkpointBytes(),
                 config.logRetentionBytes(),
-                config.connectionSetup());
+                config.connections());
     }
 
     private CompletableFuture<Set<UUID>> ask(UUID from, UUID to, List<ReadLease.Claim> claims) {

@@ -44,7 +44,7 @@ final class ThroughputProbe {
                                         config.maxQueuedBytes(),
                                         config.checkpointBytes(),
                                         config.logRetentionBytes(),
-                                        config.connectionSetup()),
+                                        config.connections()),
                         LedgerStateMachine::discarding)) {
             UUID group = cluster.createGroup();
             ReplicatedLog<Receipt> log = cluster.leader(group).log(group);

@@ -7,12 +7,17 @@ import io.mirach.admin.InitRequest;
 import io.mirach.admin.NodeView;
 import io.mirach.admin.Routes;
 import io.mirach.admin.StatusView;
+import io.mirach.admin.access.AccessClient;
+import io.mirach.admin.access.FoundRequest;
+import io.mirach.admin.access.FoundingView;
 import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.Progress;
 import io.mirach.cli.ReadCommand;
+import io.mirach.model.trust.Role;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
+import io.mirach.tls.JoinCode;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,11 +42,13 @@ public final class ClusterCommands {
             name = "init",
             description = {
                 "Form a cluster of nodes that belong to none.",
-                "--endpoint names every node's HTTP address: 3 or more."
+                "As root on the first node, it begins a closed cluster, and prints what to run on the others.",
+                "With --endpoint, which names every node's HTTP address, it forms an open cluster of nodes without a state-dir."
             },
             footer = {
                 "",
-                "Example:",
+                "Examples:",
+                "  mirach cluster init",
                 "  mirach cluster init --endpoint node1:7480,node2:7480,node3:7480"
             })
     static final class Init extends ChangeCommand {
@@ -54,6 +61,37 @@ public final class ClusterCommands {
                 defaultValue = "0",
                 description = "How many to create. Default: the cluster chooses.")
         int placementGroups;
+
+        @Option(
+                names = "--nodes",
+                paramLabel = "N",
+                defaultValue = "3",
+                description = "How many form a closed cluster; default: ${DEFAULT-VALUE}.")
+        int nodes;
+
+        @Override
+        protected boolean isForThisNode() {
+            return !api.choice().namesPorts();
+        }
+
+        private FoundRequest founding() {
+            try {
+                return new FoundRequest(nodes, placementGroups);
+            } catch (IllegalArgumentException e) {
+                throw new MirachException(ErrorCode.INVALID_ARGUMENT, e.getMessage(), e);
+            }
+        }
+
+        private void found(AdminClient client, PrintWriter out) {
+            FoundingView view = new AccessClient(client).found(founding());
+            progress()
+                    .tell(
+                            view.missingNodes() == 0
+                                    ? "cluster " + view.clusterId() + " is formed"
+                                    : "run one of these on each other node as root, within 24 h; the last one forms the cluster");
+            view.codes()
+                    .forEach(code -> out.println(JoinCode.parse(Role.NODE.kind(), code).command()));
+        }
 
         private InitRequest body() {
             List<HttpEndpoint> endpoints = api.endpoints();
@@ -77,11 +115,17 @@ public final class ClusterCommands {
 
         @Override
         protected List<AdminCall> requests() {
-            return List.of(AdminCall.post(Routes.CLUSTER_INIT, body()));
+            return List.of(
+                    isForThisNode()
+                            ? AdminCall.post(Routes.CLUSTER_FOUND, founding())
+                            : AdminCall.post(Routes.CLUSTER_INIT, body()));
         }
 
         @Override
         protected String check(AdminClient client) {
+            if (isForThisNode()) {
+                return "begin a closed cluster of " + nodes + " nodes at " + client.node().name();
+            }
             body();
             List<String> names = new ArrayList<>();
             for (HttpEndpoint endpoint : api.endpoints()) {
@@ -108,6 +152,10 @@ public final class ClusterCommands {
 
         @Override
         protected void change(AdminClient client, PrintWriter out) throws InterruptedException {
+            if (isForThisNode()) {
+                found(client, out);
+                return;
+            }
             Progress progress = progress();
             progress.tell("forming a cluster of " + String.join(", ", body().nodes()));
             ClusterView cluster = client.initCluster(body());

@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
             "Forget a gateway that is gone for good, and withdraw its orders to offer volumes.",
             "Refused while it is up or holds volumes. --force takes them from it: it is fenced, and"
                     + " nothing that it sends afterwards is read or written. One that still runs, or"
-                    + " comes back, registers again as a new one."
+                    + " comes back, registers again as a new one; in a closed cluster its key ends."
         },
         footer = {
             "",

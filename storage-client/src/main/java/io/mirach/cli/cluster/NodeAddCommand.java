@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
         description = {
             "Make a node that belongs to no cluster a member of this one.",
             "Start it first, with empty data dirs. Once it is in, replicas move to it by themselves"
-                    + " until the load is even."
+                    + " until the load is even. A closed cluster takes a new node by 'mirach node invite'."
         },
         footer = {
             "",
@@ -56,7 +56,7 @@ final class NodeAddCommand extends ChangeCommand {
 
     @Override
     protected String check(AdminClient client) {
-        NodeView node = new AdminClient(List.of(HttpEndpoint.parse(address))).node();
+        NodeView node = client.at(HttpEndpoint.parse(address)).node();
         client.nodes();
         return "add node " + node.name() + " with " + node.dataDirs().size() + " data dirs";
     }

@@ -142,7 +142,7 @@ final class NodeRestartCommand extends ChangeCommand {
         if (!loss.safe()) {
             throw CanLoseCommand.unsafe(loss);
         }
-        AdminClient itself = new AdminClient(List.of(HttpEndpoint.parse(node.httpAddress())));
+        AdminClient itself = client.at(HttpEndpoint.parse(node.httpAddress()));
         long startedAtMs = itself.node().startedAtMs();
         leaves(
                 "node "

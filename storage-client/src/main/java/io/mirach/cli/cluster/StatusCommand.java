@@ -96,6 +96,16 @@ public final class StatusCommand extends ReadCommand<StatusView> {
                         + ", map version "
                         + status.mapVersion());
         status.upgrade().ifPresent(view -> out.println("  level        " + view.summary()));
+        status.security()
+                .ifPresent(
+                        view -> {
+                            out.println("  security     " + view.state());
+                            view.warnings()
+                                    .forEach(
+                                            warning ->
+                                                    out.println(
+                                                            "               warning: " + warning));
+                        });
         out.println("  gateways     " + gateways(status.gateways()));
     }
 

@@ -3,6 +3,7 @@ package io.mirach.cli.load;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.mirach.admin.AdminClient;
 import io.mirach.cli.CliContext;
+import io.mirach.cli.ClusterChoice;
 import io.mirach.cli.MirachCommand;
 import io.mirach.cli.TimeSpan;
 import io.mirach.protocol.ErrorCode;
@@ -31,7 +32,7 @@ final class LoadOptions {
             paramLabel = "NODES",
             description =
                     "HTTP addresses of nodes, HOST:PORT[,HOST:PORT...], tried in turn. Default:"
-                            + " MIRACH_ENDPOINT, else the dev cluster.")
+                            + " MIRACH_ENDPOINT, else the dev cluster, or the login.")
     Optional<String> endpoint = Optional.empty();
 
     @Option(
@@ -50,7 +51,7 @@ final class LoadOptions {
     }
 
     AdminClient client() {
-        return new AdminClient(context().endpoints(endpoint));
+        return new ClusterChoice(context(), endpoint).client();
     }
 
     static Duration interval(String text) {

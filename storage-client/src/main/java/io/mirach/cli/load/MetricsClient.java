@@ -2,11 +2,10 @@ package io.mirach.cli.load;
 
 import io.mirach.admin.AdminClient;
 import io.mirach.protocol.HttpEndpoint;
-import io.mirach.protocol.PlainHttp;
+import io.mirach.tls.Credentials;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.net.http.HttpTimeoutException;
@@ -24,8 +23,13 @@ final class MetricsClient {
     /** Either a page, or why there is none. */
     record Answer(MetricsPage page, String failure) {}
 
-    private final HttpClient http =
-            PlainHttp.newClient().connectTimeout(AdminClient.CONNECT_TIMEOUT).build();
+    private final Credentials credentials;
+    private final HttpClient http;
+
+    MetricsClient(Credentials credentials) {
+        this.credentials = credentials;
+        this.http = credentials.newHttpClient().connectTimeout(AdminClient.CONNECT_TIMEOUT).build();
+    }
 
     /**
      * @param addresses where they serve {@code /metrics}, by their names
@@ -38,7 +42,8 @@ final class MetricsClient {
                         asked.put(
                                 name,
                                 http.sendAsync(
-                                        HttpRequest.newBuilder(address.uri("/metrics"))
+                                        credentials
+                                                .request(address, "/metrics")
                                                 .timeout(TIMEOUT)
                                                 .build(),
                                         BodyHandlers.ofString(StandardCharsets.UTF_8))));

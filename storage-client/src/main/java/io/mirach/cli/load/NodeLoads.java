@@ -5,6 +5,7 @@ import io.mirach.admin.GatewayView;
 import io.mirach.admin.NodeSummary;
 import io.mirach.cli.CliClock;
 import io.mirach.protocol.HttpEndpoint;
+import io.mirach.tls.Credentials;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -44,10 +45,15 @@ final class NodeLoads {
     private final Census census;
     private final Predicate<MetricsPage> countsVolumes;
     private final CliClock clock;
-    private final MetricsClient metrics = new MetricsClient();
+    private final MetricsClient metrics;
     private final Map<String, Earlier> earlier = new HashMap<>();
 
-    private NodeLoads(Census census, Predicate<MetricsPage> countsVolumes, CliClock clock) {
+    private NodeLoads(
+            Credentials credentials,
+            Census census,
+            Predicate<MetricsPage> countsVolumes,
+            CliClock clock) {
+        this.metrics = new MetricsClient(credentials);
         this.census = census;
         this.countsVolumes = countsVolumes;
         this.clock = clock;
@@ -56,6 +62,7 @@ final class NodeLoads {
     /** Those of all nodes. */
     static NodeLoads ofNodes(AdminClient client, CliClock clock) {
         return new NodeLoads(
+                client.credentials(),
                 (addresses, missing) -> nodes(client, addresses, missing),
                 page ->
                         page.histograms().keySet().stream()
@@ -78,6 +85,8 @@ final class NodeLoads {
     static NodeLoads ofGateways(String volume, AdminClient client, CliClock clock) {
         Map<String, HttpEndpoint> known = new TreeMap<>();
         return new NodeLoads(
+                // No token is shown to a hypervisor, which may have been taken over.
+                Credentials.NONE,
                 (addresses, missing) -> {
                     gateways(volume, client, known, missing);
                     addresses.putAll(known);

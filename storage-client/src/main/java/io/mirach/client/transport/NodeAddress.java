@@ -45,6 +45,12 @@ public record NodeAddress(String host, int port) {
         }
     }
 
+    /** As far as can be told without a name server. */
+    public boolean isLoopback() {
+        return host.equals("localhost")
+                || numeric().filter(found -> found.getAddress().isLoopbackAddress()).isPresent();
+    }
+
     /** Looks the host up. Blocks. */
     public InetSocketAddress resolve() throws UnknownHostException {
         return new InetSocketAddress(InetAddress.getByName(host), port);

@@ -9,6 +9,7 @@ import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.Hello;
+import io.mirach.tls.Token;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -171,6 +172,7 @@ final class NodeConnection {
                 done -> {
                     if (done.isSuccess()) {
                         ClusterSocket.setUp(connecting.channel());
+                        config.credentials().secure(connecting.channel());
                         greet(connecting.channel());
                     } else {
                         closed(unreachable("cannot connect: " + done.cause().getMessage()));
@@ -185,7 +187,12 @@ final class NodeConnection {
             opened.close();
             return;
         }
-        Hello hello = new Hello(Frame.PROTOCOL_VERSION, clusterId.get(), self);
+        Hello hello =
+                new Hello(
+                        Frame.PROTOCOL_VERSION,
+                        clusterId.get(),
+                        self,
+                        config.credentials().token().map(Token::text));
         Frame.writeRequest(
                 opened,
                 opened.alloc(),
@@ -322,7 +329,10 @@ final class NodeConnection {
         return nanos > limit
                 && (nanos > POLL_PATIENCE * limit
                         || pending.values().stream()
-                                .anyMatch(call -> call.opcode != Opcode.GET_MAP));
+                                .anyMatch(
+                                        call ->
+                                                call.opcode != Opcode.GET_MAP
+                                                        && call.opcode != Opcode.GET_TRUST));
     }
 
     private void ping(long id) {
@@ -353,7 +363,16 @@ final class NodeConnection {
     private void greeted(Frame frame) {
         if (frame.error() != 0) {
             MirachException refusal = ErrorReplyCodec.decode(frame.error(), frame.body());
-            closed(new MirachException(refusal.code(), address + ": " + refusal.getMessage()));
+            // A node that lags has not heard of a new key yet. Guests must wait then, not fail.
+            boolean mayLag =
+                    refusal.code() == ErrorCode.UNAUTHENTICATED
+                            && config.credentials().token().isEmpty();
+            closed(
+                    mayLag
+                            ? unreachable(refusal.getMessage())
+                            : new MirachException(
+                                            refusal.code(), address + ": " + refusal.getMessage())
+                                    .withRemedy(refusal.remedy()));
             return;
         }
         Hello hello = JsonBody.decode(frame.body(), Hello.class);

@@ -3,6 +3,7 @@ package io.mirach.client.transport;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
+import io.mirach.tls.Credentials;
 import io.netty.buffer.ByteBuf;
 import java.net.UnknownHostException;
 import java.time.Duration;
@@ -67,6 +68,10 @@ public final class NodeConnections implements AutoCloseable {
             return CompletableFuture.failedFuture(e);
         }
         return connection.request(opcode, body, timeout);
+    }
+
+    public Credentials credentials() {
+        return config.credentials();
     }
 
     /** From now on, times up to ten pings a second on each connection that carries requests. */

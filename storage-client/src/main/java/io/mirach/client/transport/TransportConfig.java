@@ -1,5 +1,6 @@
 package io.mirach.client.transport;
 
+import io.mirach.tls.Credentials;
 import java.time.Duration;
 
 /**
@@ -17,7 +18,8 @@ public record TransportConfig(
         Duration pingAfter,
         Duration deadAfter,
         int maxRequestsInFlight,
-        long maxBytesInFlight) {
+        long maxBytesInFlight,
+        Credentials credentials) {
     public static final TransportConfig DEFAULT =
             new TransportConfig(
                     Duration.ofSeconds(3),
@@ -36,5 +38,26 @@ public record TransportConfig(
             throw new IllegalArgumentException(
                     "transport limits must be positive, bytes in flight at least 4 MiB");
         }
+    }
+
+    /** In plain text. */
+    public TransportConfig(
+            Duration connectTimeout,
+            Duration pingAfter,
+            Duration deadAfter,
+            int maxRequestsInFlight,
+            long maxBytesInFlight) {
+        this(
+                connectTimeout,
+                pingAfter,
+                deadAfter,
+                maxRequestsInFlight,
+                maxBytesInFlight,
+                Credentials.NONE);
+    }
+
+    public TransportConfig with(Credentials own) {
+        return new TransportConfig(
+                connectTimeout, pingAfter, deadAfter, maxRequestsInFlight, maxBytesInFlight, own);
     }
 }

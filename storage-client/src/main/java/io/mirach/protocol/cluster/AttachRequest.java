@@ -36,4 +36,10 @@ public record AttachRequest(
             long migrationWindowMs) {
         this(volume, mode, gateway, host, ownerSecret, force, migrationWindowMs, ClusterLevel.TOLD);
     }
+
+    /** For logs: the secret stays out. */
+    @Override
+    public String toString() {
+        return "AttachRequest[" + volume + ", " + mode + ", " + gateway + "]";
+    }
 }

@@ -1,5 +1,6 @@
 package io.mirach.protocol.cluster;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -9,5 +10,20 @@ import java.util.UUID;
  *
  * @param clusterId empty when the sender does not know it yet
  * @param from the sender, for logs
+ * @param token of a user; machines are known by their keys
  */
-public record Hello(int protocolVersion, Optional<UUID> clusterId, String from) {}
+public record Hello(
+        int protocolVersion,
+        Optional<UUID> clusterId,
+        String from,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> token) {
+    public Hello(int protocolVersion, Optional<UUID> clusterId, String from) {
+        this(protocolVersion, clusterId, from, Optional.empty());
+    }
+
+    /** For logs: the token stays out. */
+    @Override
+    public String toString() {
+        return "Hello[" + protocolVersion + ", " + clusterId + ", " + from + "]";
+    }
+}

@@ -5,6 +5,7 @@ import io.mirach.model.AccessTable;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeTable;
+import io.mirach.model.trust.Caller;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
@@ -43,17 +44,20 @@ public record MapPart(
      * @param known the whole map at the asker's version, if it is remembered
      */
     public static MapPart answering(
-            GetMap request, Optional<ClusterImage> known, ClusterImage now) {
+            Caller caller, GetMap request, Optional<ClusterImage> known, ClusterImage now) {
         MapScope scope = request.scope().orElseThrow();
         ClusterImage before = known.orElseGet(now::topology);
-        NavigableSet<VolumeId> had = request.knownScope().orElse(scope).volumesIn(before);
+        NavigableSet<VolumeId> had =
+                request.knownScope()
+                        .orElse(scope)
+                        .volumesIn(before, volume -> caller.sees(before, volume));
         request.knownBelow().ifPresent(id -> had.tailSet(id).clear());
         List<VolumeDelta> volumes = new ArrayList<>();
         AccessTable oldAccess = AccessTable.EMPTY;
         AccessTable newAccess = AccessTable.EMPTY;
         Optional<VolumeId> next = Optional.empty();
         int weight = 0;
-        for (VolumeId id : scope.volumesIn(now)) {
+        for (VolumeId id : scope.volumesIn(now, volume -> caller.sees(now, volume))) {
             if (weight >= MAX_WEIGHT) {
                 next = Optional.of(id);
                 break;

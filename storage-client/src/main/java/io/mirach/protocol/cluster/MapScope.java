@@ -12,6 +12,7 @@ import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 
 /**
  * Which volumes somebody wants of the cluster map, beside its topology: all that any of the fields
@@ -58,9 +59,14 @@ public record MapScope(
 
     /** The next volumes by name; fewer than {@link #PAGE_VOLUMES} only at the end. */
     public static List<Volume> page(ClusterImage image, String after) {
+        return page(image, after, volume -> true);
+    }
+
+    private static List<Volume> page(ClusterImage image, String after, Predicate<Volume> seen) {
         return image.volumes()
                 .byNameFrom(after)
                 .filter(volume -> volume.exists() && !volume.name().equals(after))
+                .filter(seen)
                 .limit(PAGE_VOLUMES)
                 .toList();
     }
@@ -75,11 +81,16 @@ public record MapScope(
 
     /** Those of an image that this chooses. */
     public NavigableSet<VolumeId> volumesIn(ClusterImage image) {
+        return volumesIn(image, volume -> true);
+    }
+
+    /** The same without those that the asker must not know of. */
+    public NavigableSet<VolumeId> volumesIn(ClusterImage image, Predicate<Volume> seen) {
         NavigableSet<VolumeId> chosen = new TreeSet<>(ids);
         gateway.map(image.access()::volumesOf).ifPresent(chosen::addAll);
         name.flatMap(image::volumeNamed).map(Volume::id).ifPresent(chosen::add);
-        after.ifPresent(last -> page(image, last).forEach(volume -> chosen.add(volume.id())));
-        chosen.removeIf(id -> !image.volumes().containsKey(id));
+        after.ifPresent(last -> page(image, last, seen).forEach(volume -> chosen.add(volume.id())));
+        chosen.removeIf(id -> image.volumes().find(id).filter(seen).isEmpty());
         return chosen;
     }
 

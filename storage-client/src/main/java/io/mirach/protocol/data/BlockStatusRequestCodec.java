@@ -29,7 +29,7 @@ public final class BlockStatusRequestCodec {
     private static final int FORMAT = 1;
     private static final int FLAG_STRICT = 1;
     private static final int FLAG_BASE = 2;
-    private static final int BYTES = 1 + 4 + 24 + 16 + 4 + 1;
+    static final int BYTES = 1 + 4 + 24 + 16 + 4 + 1;
 
     private BlockStatusRequestCodec() {}
 

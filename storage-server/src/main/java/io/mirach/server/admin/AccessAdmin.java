@@ -53,6 +53,13 @@ final class AccessAdmin {
         Volume volume = named.in(image);
         String gateway =
                 request.gateway().isPresent() ? request.gateway().get() : gatewayAdmin.only(image);
+        if (leader.caller().tenant().isPresent() && !image.gateways().containsKey(gateway)) {
+            throw new MirachException(
+                            ErrorCode.NO_SUCH_GATEWAY,
+                            "no gateway of this project is named '" + gateway + "'")
+                    .withRemedy(
+                            "an administrator gives it one by 'mirach gateway add NAME --project PROJECT'");
+        }
         Export export = new Export(volume.id(), gateway, request.mode(), 0);
         leader.change(
                 new AccessCommand.SetExport(
@@ -175,10 +182,11 @@ final class AccessAdmin {
         MetaLeader.join(
                 request.force()
                         ? service.revoke(
+                                leader::order,
                                 volume.id(),
                                 attachment.gateway(),
                                 "an operator detached it by force")
-                        : service.release(volume.id(), attachment.epoch()),
+                        : service.release(leader::order, volume.id(), attachment.epoch()),
                 MetaLeader.CHANGE_TIMEOUT_MS);
     }
 

@@ -6,6 +6,7 @@ import static io.mirach.server.admin.HttpMessages.body;
 import io.javalin.Javalin;
 import io.javalin.config.JavalinConfig;
 import io.javalin.http.Context;
+import io.javalin.http.HandlerType;
 import io.javalin.http.HttpResponseException;
 import io.mirach.admin.ClusterView;
 import io.mirach.admin.ErrorView;
@@ -14,12 +15,16 @@ import io.mirach.admin.NodeInitRequest;
 import io.mirach.admin.Routes;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.metrics.Metrics;
+import io.mirach.model.trust.Permission;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.WebPageGuard;
 import io.mirach.server.telemetry.NodeMetrics;
+import io.mirach.tls.Authenticator;
 import java.io.IOException;
 import java.net.UnknownHostException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -36,11 +41,13 @@ import org.slf4j.LoggerFactory;
  */
 public final class AdminServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AdminServer.class);
+    static final String HEALTH = "/healthz";
+
     private static final int MAX_THREADS = 160;
     // Of these; the others are there for what never waits.
     private static final int MAX_WAITING = 128;
     private static final Set<String> NEVER_WAIT =
-            Set.of("/healthz", "/metrics", Routes.NODE, Routes.CLUSTER);
+            Set.of(HEALTH, "/metrics", Routes.NODE, Routes.CLUSTER);
     private static final String COUNTED = "mirach.counted";
     private static final int MIN_THREADS = 2;
     private static final int IDLE_MS = 30_000;
@@ -49,20 +56,31 @@ public final class AdminServer implements AutoCloseable {
     /** A node's place in a cluster, once it has one. */
     public record Membership(ClusterAdmin admin, LeaderForwarding forwarding) {}
 
+    /**
+     * @param socket of a node that has a state-dir
+     */
+    public record Listening(
+            NodeAddress address, Optional<Path> socket, Authenticator authenticator) {}
+
     private final NodeControl node;
     private final ClusterFormation formation;
     private final Supplier<Optional<Membership>> membership;
     private final NodeMetrics metrics;
+    private final Listening listening;
+    private final ApiCallers callers;
     private final WebPageGuard guard;
     private final Semaphore free = new Semaphore(MAX_WAITING);
     private final Javalin javalin;
 
     private AdminServer(
+            Listening listening,
             WebPageGuard guard,
             NodeControl node,
             ClusterFormation formation,
             Supplier<Optional<Membership>> membership,
             NodeMetrics metrics) {
+        this.listening = listening;
+        this.callers = new ApiCallers(listening.authenticator(), node.view().name());
         this.guard = guard;
         this.node = node;
         this.formation = formation;
@@ -78,16 +96,21 @@ public final class AdminServer implements AutoCloseable {
      * @param metrics what {@code /metrics} shows
      */
     public static AdminServer start(
-            NodeAddress address,
+            Listening listening,
             NodeControl node,
             ClusterFormation formation,
             Supplier<Optional<Membership>> membership,
             NodeMetrics metrics)
             throws IOException {
+        NodeAddress address = listening.address();
+        if (listening.socket().isPresent()) {
+            // One that a killed process has left. The data dirs are locked, so it is no live one's.
+            Files.deleteIfExists(listening.socket().get());
+        }
         AdminServer server =
-                new AdminServer(guardOf(address), node, formation, membership, metrics);
+                new AdminServer(listening, guardOf(address), node, formation, membership, metrics);
         try {
-            server.javalin.start(address.host(), address.port());
+            server.javalin.start();
             return server;
         } catch (RuntimeException e) {
             server.close();
@@ -120,7 +143,19 @@ public final class AdminServer implements AutoCloseable {
         threads.setName("mirach-http");
         threads.setDaemon(true);
         config.jetty.threadPool = threads;
+        config.jetty.addConnector(
+                (server, http) ->
+                        ApiConnectors.port(
+                                server, http, listening.address(), listening.authenticator()));
+        listening
+                .socket()
+                .ifPresent(
+                        file ->
+                                config.jetty.addConnector(
+                                        (server, http) ->
+                                                ApiConnectors.socket(server, http, file)));
         config.routes.before(this::refuseWebPages);
+        config.routes.before(callers::identify);
         config.routes.before(this::admit);
         config.routes.after(this::leave);
         routes(config);
@@ -159,25 +194,40 @@ public final class AdminServer implements AutoCloseable {
     }
 
     private void routes(JavalinConfig config) {
-        config.routes.get("/healthz", request -> request.result("ok\n"));
-        config.routes.get(
+        ApiRoutes routes = new ApiRoutes(config, membership, callers);
+        routes.here(HandlerType.GET, HEALTH, Permission.PUBLIC, request -> request.result("ok\n"));
+        routes.here(
+                HandlerType.GET,
                 "/metrics",
+                Permission.OBSERVE,
                 request -> {
                     Metrics.Page page = metrics.page(request.header("Accept"));
                     request.contentType(page.contentType()).result(page.text());
                 });
-        config.routes.get(Routes.NODE, request -> answer(request, node.view()));
-        config.routes.post(
+        routes.here(
+                HandlerType.GET,
+                Routes.NODE,
+                Permission.OBSERVE,
+                request -> answer(request, node.view()));
+        routes.here(
+                HandlerType.POST,
                 Routes.NODE_INIT,
+                Permission.REPLICATE,
                 request -> answer(request, node.initialise(body(request, NodeInitRequest.class))));
-        config.routes.post(
+        routes.here(
+                HandlerType.POST,
                 Routes.CLUSTER_INIT,
+                Permission.ADMINISTER,
                 request -> answer(request, formation.form(body(request, InitRequest.class))));
-        config.routes.get(Routes.CLUSTER, request -> answer(request, cluster()));
-        LeaderRoutes leader = new LeaderRoutes(config, membership);
-        ClusterRoutes.add(leader);
-        VolumeRoutes.add(leader);
-        SnapshotRoutes.add(leader);
+        routes.here(
+                HandlerType.GET,
+                Routes.CLUSTER,
+                Permission.LOCATE,
+                request -> answer(request, cluster()));
+        ClusterRoutes.add(routes);
+        VolumeRoutes.add(routes);
+        SnapshotRoutes.add(routes);
+        AccessRoutes.add(routes, formation, callers);
     }
 
     private ClusterView cluster() {
@@ -222,6 +272,9 @@ public final class AdminServer implements AutoCloseable {
                         failure =
                                 new MirachException(
                                         ErrorCode.INTERNAL, "internal error; see this node's log");
+                    }
+                    if (failure.code() == ErrorCode.UNAUTHENTICATED) {
+                        request.header("WWW-Authenticate", "Bearer").header("Connection", "close");
                     }
                     request.status(ErrorView.httpStatusOf(failure.code()));
                     answer(request, ErrorView.of(failure));

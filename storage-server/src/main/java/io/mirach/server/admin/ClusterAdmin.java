@@ -1,6 +1,8 @@
 package io.mirach.server.admin;
 
 import io.mirach.admin.ClusterView;
+import io.mirach.client.transport.NodeConnections;
+import io.mirach.model.trust.Caller;
 import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.cluster.ChangedBlocks;
 import io.mirach.server.cluster.ClusterMap;
@@ -12,32 +14,25 @@ import io.mirach.server.cluster.StoredBytesSurvey;
 import io.mirach.server.maintenance.Scrubs;
 import io.mirach.server.maintenance.Verification;
 import java.time.Clock;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /**
- * The parts of the admin API of a node that belongs to a cluster. Everything but {@link #cluster}
- * is for the meta leader. Wiring only. Thread-safe.
+ * The parts of the admin API of a node that belongs to a cluster, for one caller. Everything but
+ * {@link #cluster} is for the meta leader. Wiring only. Thread-safe.
  */
 public final class ClusterAdmin {
-    private final MetaLeader leader;
-    private final StatusAdmin statusAdmin;
-    private final NodeAdmin nodeAdmin;
-    private final GatewayAdmin gatewayAdmin;
-    private final ScrubAdmin scrubAdmin;
-    private final RecoveryAdmin recoveryAdmin;
-    private final VolumeAdmin volumeAdmin;
-    private final SnapshotAdmin snapshotAdmin;
-    private final CloneAdmin cloneAdmin;
-    private final TrashAdmin trashAdmin;
-    private final AccessAdmin accessAdmin;
-    private final ProjectAdmin projectAdmin;
-
     /**
+     * What they work with.
+     *
      * @param lastAnswer what the meta leader last said to this node
+     * @param feedsSyslog whether this node sends the audit log on while it leads
      */
-    public ClusterAdmin(
+    public record Parts(
             ClusterMap map,
             MetaGroup meta,
             NodeObservations observations,
@@ -49,26 +44,45 @@ public final class ClusterAdmin {
             Scrubs scrubs,
             Outlook outlook,
             Supplier<Optional<HeartbeatReply>> lastAnswer,
-            Clock clock) {
-        this.leader = new MetaLeader(map, meta, observations, terms, scrubs, clock);
-        this.statusAdmin =
-                new StatusAdmin(leader, observations, service.upgrade(), survey, lastAnswer, clock);
-        this.nodeAdmin = new NodeAdmin(leader, statusAdmin, outlook, clock);
-        this.gatewayAdmin = new GatewayAdmin(leader, observations);
-        this.scrubAdmin = new ScrubAdmin(leader, verification, clock);
-        this.recoveryAdmin = new RecoveryAdmin(leader, observations, clock, UUID::randomUUID);
-        Creations creations = new Creations(leader);
-        this.volumeAdmin = new VolumeAdmin(leader, creations, observations, survey, outlook, clock);
-        this.snapshotAdmin = new SnapshotAdmin(leader, creations, changedBlocks, clock);
-        this.cloneAdmin = new CloneAdmin(leader, creations, volumeAdmin, snapshotAdmin, clock);
-        this.trashAdmin = new TrashAdmin(leader, volumeAdmin);
-        this.accessAdmin = new AccessAdmin(leader, gatewayAdmin, service, observations, terms);
-        this.projectAdmin = new ProjectAdmin(leader);
+            NodeConnections connections,
+            boolean feedsSyslog,
+            Clock clock) {}
+
+    private final Parts parts;
+    private final MetaLeader leader;
+    private final Map<String, CompletableFuture<Void>> creationsUnderWay;
+
+    public ClusterAdmin(Parts parts) {
+        this(
+                parts,
+                new MetaLeader(
+                        parts.map(),
+                        parts.meta(),
+                        parts.observations(),
+                        parts.terms(),
+                        parts.scrubs(),
+                        parts.clock(),
+                        parts.connections()),
+                new ConcurrentHashMap<>());
+    }
+
+    private ClusterAdmin(
+            Parts parts,
+            MetaLeader leader,
+            Map<String, CompletableFuture<Void>> creationsUnderWay) {
+        this.parts = parts;
+        this.leader = leader;
+        this.creationsUnderWay = creationsUnderWay;
+    }
+
+    /** See {@link MetaLeader#as}. */
+    ClusterAdmin as(Caller caller, String action) {
+        return new ClusterAdmin(parts, leader.as(caller, action), creationsUnderWay);
     }
 
     /** The cluster as this node knows it. */
     public ClusterView cluster() {
-        return statusAdmin.cluster();
+        return statusAdmin().cluster();
     }
 
     /** What is in force. */
@@ -82,46 +96,80 @@ public final class ClusterAdmin {
     }
 
     StatusAdmin statusAdmin() {
-        return statusAdmin;
+        return new StatusAdmin(
+                leader,
+                parts.observations(),
+                parts.service().upgrade(),
+                securityReport(),
+                parts.survey(),
+                parts.lastAnswer(),
+                parts.clock());
     }
 
     NodeAdmin nodeAdmin() {
-        return nodeAdmin;
+        return new NodeAdmin(leader, statusAdmin(), parts.outlook(), parts.clock());
     }
 
     GatewayAdmin gatewayAdmin() {
-        return gatewayAdmin;
+        return new GatewayAdmin(leader, parts.observations());
     }
 
     ScrubAdmin scrubAdmin() {
-        return scrubAdmin;
+        return new ScrubAdmin(leader, parts.verification(), parts.clock());
     }
 
     RecoveryAdmin recoveryAdmin() {
-        return recoveryAdmin;
+        return new RecoveryAdmin(leader, parts.observations(), parts.clock(), UUID::randomUUID);
     }
 
     VolumeAdmin volumeAdmin() {
-        return volumeAdmin;
+        return new VolumeAdmin(
+                leader,
+                creations(),
+                parts.observations(),
+                parts.survey(),
+                parts.outlook(),
+                parts.clock());
     }
 
     SnapshotAdmin snapshotAdmin() {
-        return snapshotAdmin;
+        return new SnapshotAdmin(leader, creations(), parts.changedBlocks(), parts.clock());
     }
 
     CloneAdmin cloneAdmin() {
-        return cloneAdmin;
+        return new CloneAdmin(leader, creations(), volumeAdmin(), snapshotAdmin(), parts.clock());
     }
 
     TrashAdmin trashAdmin() {
-        return trashAdmin;
+        return new TrashAdmin(leader, volumeAdmin());
     }
 
     AccessAdmin accessAdmin() {
-        return accessAdmin;
+        return new AccessAdmin(
+                leader, gatewayAdmin(), parts.service(), parts.observations(), parts.terms());
     }
 
     ProjectAdmin projectAdmin() {
-        return projectAdmin;
+        return new ProjectAdmin(leader);
+    }
+
+    GrantAdmin grantAdmin() {
+        return new GrantAdmin(leader, nodeAdmin(), parts.observations(), parts.clock());
+    }
+
+    ClosingAdmin closingAdmin() {
+        return new ClosingAdmin(leader, securityReport(), parts.clock());
+    }
+
+    AuditAdmin auditAdmin() {
+        return new AuditAdmin(leader);
+    }
+
+    private SecurityReport securityReport() {
+        return new SecurityReport(leader, parts.feedsSyslog(), parts.clock());
+    }
+
+    private Creations creations() {
+        return new Creations(leader, creationsUnderWay);
     }
 }

@@ -2,9 +2,28 @@ package io.mirach.server.admin;
 
 import io.mirach.admin.ClusterView;
 import io.mirach.admin.InitRequest;
+import io.mirach.admin.access.EnterRequest;
+import io.mirach.admin.access.FoundRequest;
+import io.mirach.admin.access.FoundingView;
+import io.mirach.admin.access.JoinRequest;
+import io.mirach.admin.access.JoinView;
+import io.mirach.admin.access.NodeJoinRequest;
+import java.util.Optional;
 
-/** Forms a cluster of nodes that belong to none. Blocks. Thread-safe. */
+/** How a node comes into a cluster. Each step is safe to repeat. Blocks. Thread-safe. */
 public interface ClusterFormation {
-    /** Safe to repeat after an interruption, at the same node. */
+    /** Forms an open cluster of nodes that belong to none. */
     ClusterView form(InitRequest request);
+
+    /** Begins a closed cluster here, and makes the codes for its other nodes. */
+    FoundingView found(FoundRequest request);
+
+    /** This node joins the cluster of a code. */
+    FoundingView join(NodeJoinRequest request);
+
+    /** Empty unless this node has begun a cluster that is not formed yet. */
+    Optional<JoinView> redeem(JoinRequest request);
+
+    /** The last node to enter forms the cluster. Empty as for {@link #redeem}. */
+    Optional<FoundingView> enter(String node, EnterRequest request);
 }

@@ -349,7 +349,10 @@ final class ClusterReports {
                 volume.lifecycle().size().pendingBytes(),
                 volume.lifecycle().labels(),
                 volume.lifecycle().schedule(),
-                volume.origin().map(this::parent));
+                // A tenant does not see a parent in another project.
+                volume.origin()
+                        .filter(origin -> image.volumes().containsKey(origin.volume()))
+                        .map(this::parent));
     }
 
     private ParentView parent(Origin origin) {

@@ -14,59 +14,78 @@ import io.mirach.admin.NodeSummary;
 import io.mirach.admin.RecoverRequest;
 import io.mirach.admin.Routes;
 import io.mirach.admin.ScrubRequest;
+import io.mirach.model.trust.Permission;
 
 /** The admin API's routes about the cluster, its nodes, gateways and placement groups. */
 final class ClusterRoutes {
     private ClusterRoutes() {}
 
-    static void add(LeaderRoutes routes) {
-        routes.get(Routes.STATUS, (admin, request) -> admin.statusAdmin().status());
+    static void add(ApiRoutes routes) {
         routes.get(
-                Routes.DF, (admin, request) -> admin.statusAdmin().observedReports().space().df());
+                Routes.STATUS,
+                Permission.OBSERVE,
+                (admin, request) -> admin.statusAdmin().status());
         routes.get(
-                Routes.SPACE, (admin, request) -> admin.statusAdmin().space(new Paging(request)));
+                Routes.DF,
+                Permission.OBSERVE,
+                (admin, request) -> admin.statusAdmin().observedReports().space().df());
+        routes.get(
+                Routes.SPACE,
+                Permission.OBSERVE,
+                (admin, request) -> admin.statusAdmin().space(new Paging(request)));
         routes.get(
                 Routes.GATEWAYS,
+                Permission.SEE_VOLUMES,
                 (admin, request) ->
-                        Paging.byName(
-                                request,
-                                admin.statusAdmin().reports().gateways(),
-                                GatewayView::name));
+                        Paging.byName(request, admin.gatewayAdmin().all(), GatewayView::name));
         routes.delete(
                 Routes.GATEWAY,
+                Permission.ADMINISTER,
                 (admin, request) ->
                         admin.gatewayAdmin().remove(nodeName(request), isSet(request, "force")));
-        routes.post(Routes.CLUSTER_UPGRADE, (admin, request) -> admin.statusAdmin().raiseLevel());
+        routes.post(
+                Routes.CLUSTER_UPGRADE,
+                Permission.ADMINISTER,
+                (admin, request) -> admin.statusAdmin().raiseLevel());
         nodes(routes);
         placementGroups(routes);
     }
 
-    private static void nodes(LeaderRoutes routes) {
+    private static void nodes(ApiRoutes routes) {
         routes.get(
                 Routes.NODES,
+                Permission.OBSERVE,
                 (admin, request) ->
                         Paging.byName(
                                 request,
                                 admin.statusAdmin().observedReports().nodes(),
                                 NodeSummary::name));
-        routes.get(Routes.NODE_LOSS, (admin, request) -> admin.nodeAdmin().loss(nodeName(request)));
-        routes.get(Routes.ADVICE, (admin, request) -> admin.nodeAdmin().advice());
+        routes.get(
+                Routes.NODE_LOSS,
+                Permission.OBSERVE,
+                (admin, request) -> admin.nodeAdmin().loss(nodeName(request)));
+        routes.get(
+                Routes.ADVICE, Permission.OBSERVE, (admin, request) -> admin.nodeAdmin().advice());
         routes.post(
                 Routes.NODES,
+                Permission.ADMINISTER,
                 (admin, request) -> admin.nodeAdmin().add(body(request, AddNodeRequest.class)));
         routes.post(
                 Routes.NODE_DUTY,
+                Permission.MAINTAIN,
                 (admin, request) ->
                         admin.nodeAdmin()
                                 .setDuty(nodeName(request), body(request, NodeDutyRequest.class)));
         routes.delete(
                 Routes.NODE_OF_CLUSTER,
+                Permission.ADMINISTER,
                 (admin, request) -> admin.nodeAdmin().remove(nodeName(request)));
     }
 
-    private static void placementGroups(LeaderRoutes routes) {
+    private static void placementGroups(ApiRoutes routes) {
         routes.get(
                 Routes.PGS,
+                Permission.OBSERVE,
                 (admin, request) ->
                         new Paging(request)
                                 .of(
@@ -79,13 +98,19 @@ final class ClusterRoutes {
                                 .toList());
         routes.order(
                 Routes.PGS_SCRUB,
+                Permission.MAINTAIN,
                 (admin, request) -> admin.scrubAdmin().scrub(body(request, ScrubRequest.class)));
         routes.get(
                 Routes.PG_VERIFICATION,
+                Permission.OBSERVE,
                 (admin, request) -> admin.scrubAdmin().verification(pg(request), digest(request)));
-        routes.post(Routes.PG_VERIFY, (admin, request) -> admin.scrubAdmin().verify(pg(request)));
+        routes.post(
+                Routes.PG_VERIFY,
+                Permission.MAINTAIN,
+                (admin, request) -> admin.scrubAdmin().verify(pg(request)));
         routes.get(
                 Routes.PG_RECOVERY,
+                Permission.OBSERVE,
                 (admin, request) ->
                         admin.recoveryAdmin()
                                 .look(
@@ -96,10 +121,13 @@ final class ClusterRoutes {
                                                 .isPresent()));
         routes.post(
                 Routes.PG_RECOVERY,
+                Permission.ADMINISTER,
                 (admin, request) ->
                         admin.recoveryAdmin()
                                 .recover(pg(request), body(request, RecoverRequest.class)));
         routes.delete(
-                Routes.PG_RECOVERY, (admin, request) -> admin.recoveryAdmin().discard(pg(request)));
+                Routes.PG_RECOVERY,
+                Permission.ADMINISTER,
+                (admin, request) -> admin.recoveryAdmin().discard(pg(request)));
     }
 }

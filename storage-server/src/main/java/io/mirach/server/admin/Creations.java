@@ -6,7 +6,6 @@ import io.mirach.server.metadata.MetaReply;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
@@ -23,10 +22,14 @@ final class Creations {
 
     private final MetaLeader leader;
     // No more than the HTTP server has threads.
-    private final Map<String, CompletableFuture<Void>> underWay = new ConcurrentHashMap<>();
+    private final Map<String, CompletableFuture<Void>> underWay;
 
-    Creations(MetaLeader leader) {
+    /**
+     * @param underWay shared by all requests
+     */
+    Creations(MetaLeader leader, Map<String, CompletableFuture<Void>> underWay) {
         this.leader = leader;
+        this.underWay = underWay;
     }
 
     /** The id of what was created: now, or by the first request under the key. */

@@ -1,5 +1,6 @@
 package io.mirach.server.admin;
 
+import io.mirach.admin.GatewayView;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
@@ -22,12 +23,27 @@ final class GatewayAdmin {
         this.observations = observations;
     }
 
+    /** A tenant gets those of its project, and does not learn what was taken from them. */
+    List<GatewayView> all() {
+        List<GatewayView> all = leader.reports(leader.readyImage()).gateways();
+        return leader.caller().tenant().isEmpty()
+                ? all
+                : all.stream().map(GatewayView::withoutEnded).toList();
+    }
+
     /** The gateway that is meant if none is named: the only one, or the only one that is up. */
     String only(ClusterImage image) throws InterruptedException {
         List<String> known = image.gateways().keySet().stream().sorted().toList();
         if (known.isEmpty()) {
             throw new MirachException(ErrorCode.NO_SUCH_GATEWAY, "no gateway is known")
-                    .withRemedy("mirach gateway start --config FILE");
+                    .withRemedy(
+                            leader.caller()
+                                    .tenant()
+                                    .map(
+                                            project ->
+                                                    "ask an administrator for one of project "
+                                                            + project)
+                                    .orElse("mirach gateway start --config FILE"));
         }
         if (known.size() == 1) {
             return known.get(0);

@@ -3,13 +3,11 @@ package io.mirach.server.admin;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import io.javalin.http.Context;
+import io.mirach.model.trust.Sha256;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.metadata.CreateOnce;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 
@@ -26,7 +24,13 @@ record IdempotencyKey(String key, String request) {
      */
     static Optional<IdempotencyKey> of(Context request, Object body) {
         return Optional.ofNullable(request.header(HEADER))
-                .map(key -> new IdempotencyKey(key, digest(List.of(request.path(), body))));
+                .map(key -> new IdempotencyKey(key, digest(List.of(request.path(), body))))
+                .map(key -> ApiCallers.of(request).tenant().map(key::within).orElse(key));
+    }
+
+    /** Each project has keys of its own. */
+    private IdempotencyKey within(String project) {
+        return new IdempotencyKey(digest(List.of(project, key)), request);
     }
 
     IdempotencyKey {
@@ -42,8 +46,8 @@ record IdempotencyKey(String key, String request) {
                     Json.mapper()
                             .writer(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
                             .writeValueAsBytes(request);
-            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(json));
-        } catch (JsonProcessingException | NoSuchAlgorithmException e) {
+            return Sha256.of(json);
+        } catch (JsonProcessingException e) {
             throw new IllegalStateException("no digest of " + request, e);
         }
     }

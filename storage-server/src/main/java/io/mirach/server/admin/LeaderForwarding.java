@@ -4,7 +4,7 @@ import io.javalin.http.Context;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
-import io.mirach.protocol.PlainHttp;
+import io.mirach.tls.Credentials;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
+import javax.net.ssl.SSLHandshakeException;
 
 /**
  * Passes a request on to the meta leader and its answer back. One hop only: a node that is asked
@@ -39,6 +40,7 @@ public final class LeaderForwarding {
     private final String self;
     private final Function<Boolean, Optional<String>> leaderHttpAddress;
     private final IntSupplier level;
+    private final Credentials credentials;
     private final HttpClient http;
 
     /**
@@ -52,12 +54,18 @@ public final class LeaderForwarding {
             String self,
             Function<Boolean, Optional<String>> leaderHttpAddress,
             IntSupplier level,
+            Credentials credentials,
             Executor executor) {
+        this.credentials = credentials;
         this.self = self;
         this.level = level;
         this.leaderHttpAddress = leaderHttpAddress;
         this.http =
-                PlainHttp.newClient().connectTimeout(CONNECT_TIMEOUT).executor(executor).build();
+                credentials
+                        .newHttpClient()
+                        .connectTimeout(CONNECT_TIMEOUT)
+                        .executor(executor)
+                        .build();
     }
 
     void pass(Context request) {
@@ -103,7 +111,8 @@ public final class LeaderForwarding {
         String query = request.queryString() == null ? "" : "?" + request.queryString();
         byte[] body = request.bodyAsBytes();
         HttpRequest.Builder onward =
-                HttpRequest.newBuilder(HttpEndpoint.parse(leader).uri(request.path() + query))
+                credentials
+                        .request(HttpEndpoint.parse(leader), request.path() + query)
                         .timeout(read ? READ_TIMEOUT : CHANGE_TIMEOUT)
                         .header(HOP_HEADER, self)
                         .header("Accept", "application/json")
@@ -112,6 +121,9 @@ public final class LeaderForwarding {
                                 body.length == 0
                                         ? HttpRequest.BodyPublishers.noBody()
                                         : HttpRequest.BodyPublishers.ofByteArray(body));
+        if (credentials.usesTls()) {
+            onward.header(ApiCallers.HEADER, ApiCallers.header(ApiCallers.of(request)));
+        }
         for (String name : RequestLevel.HEADERS) {
             Collections.list(request.req().getHeaders(name))
                     .forEach(value -> onward.header(name, value));
@@ -141,6 +153,8 @@ public final class LeaderForwarding {
     }
 
     private static boolean neverSent(IOException e) {
-        return e instanceof ConnectException || e instanceof HttpConnectTimeoutException;
+        return e instanceof ConnectException
+                || e instanceof HttpConnectTimeoutException
+                || e instanceof SSLHandshakeException;
     }
 }

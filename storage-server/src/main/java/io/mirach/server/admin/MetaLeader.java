@@ -1,12 +1,16 @@
 package io.mirach.server.admin;
 
+import io.mirach.admin.AdminClient;
+import io.mirach.client.transport.NodeConnections;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.StorageNode;
+import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
+import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.cluster.ClusterMap;
@@ -15,10 +19,19 @@ import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.maintenance.Scrubs;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaReply;
+import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.Receipt;
+import io.mirach.server.metadata.Security;
+import io.mirach.server.metadata.TrustCommand;
+import io.mirach.server.security.TrustService;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -43,6 +56,10 @@ final class MetaLeader {
     private final AttachmentTerms terms;
     private final Scrubs scrubs;
     private final Clock clock;
+    private final NodeConnections connections;
+    private final Caller caller;
+    private final String action;
+    private final ProjectFilter filter;
 
     MetaLeader(
             ClusterMap map,
@@ -50,13 +67,88 @@ final class MetaLeader {
             NodeObservations observations,
             AttachmentTerms terms,
             Scrubs scrubs,
-            Clock clock) {
+            Clock clock,
+            NodeConnections connections) {
         this.map = map;
         this.meta = meta;
         this.observations = observations;
         this.terms = terms;
         this.scrubs = scrubs;
         this.clock = clock;
+        this.connections = connections;
+        this.caller = Caller.stranger("");
+        this.action = "";
+        this.filter = new ProjectFilter(Optional.empty());
+    }
+
+    private MetaLeader(MetaLeader same, Caller caller, String action) {
+        this.map = same.map;
+        this.meta = same.meta;
+        this.observations = same.observations;
+        this.terms = same.terms;
+        this.scrubs = same.scrubs;
+        this.clock = same.clock;
+        this.connections = same.connections;
+        this.caller = caller;
+        this.action = action;
+        this.filter = new ProjectFilter(caller.tenant());
+    }
+
+    /**
+     * For one request: its changes are in the caller's name, and a tenant's maps have only its
+     * project.
+     */
+    MetaLeader as(Caller who, String request) {
+        return new MetaLeader(this, who, request);
+    }
+
+    Caller caller() {
+        return caller;
+    }
+
+    MetaState state() {
+        return meta.state();
+    }
+
+    /** The newest; fails with CONFLICT if the cluster has none. */
+    Security security() {
+        awaitReady();
+        return meta.state()
+                .security()
+                .orElseThrow(
+                        () ->
+                                new MirachException(
+                                                ErrorCode.CONFLICT,
+                                                "the cluster is open, and has no keys or users")
+                                        .withRemedy("mirach cluster secure; see docs/upgrade.md"));
+    }
+
+    /** Returns the version of the trust, once this node judges callers by it. */
+    long changeTrust(TrustCommand command) {
+        long version = change(command).id();
+        join(
+                connections
+                        .credentials()
+                        .keyring()
+                        .reaches(version, Duration.ofMillis(READY_TIMEOUT_MS)),
+                CHANGE_TIMEOUT_MS);
+        return version;
+    }
+
+    /** Asks nodes side by side; by their names. */
+    Map<String, Optional<TrustService.Inspection>> inspect(
+            Collection<StorageNode> nodes, TrustService.Query query) {
+        Map<String, CompletableFuture<Optional<TrustService.Inspection>>> asked = new HashMap<>();
+        nodes.forEach(
+                node -> asked.put(node.name(), TrustService.inspect(connections, node, query)));
+        Map<String, Optional<TrustService.Inspection>> answers = new TreeMap<>();
+        asked.forEach((node, answer) -> answers.put(node, join(answer, CHANGE_TIMEOUT_MS)));
+        return answers;
+    }
+
+    /** A client of a node's API, with this node's key. */
+    AdminClient clientOf(String httpAddress) {
+        return new AdminClient(List.of(HttpEndpoint.parse(httpAddress)), connections.credentials());
     }
 
     boolean isThisNode() {
@@ -74,13 +166,18 @@ final class MetaLeader {
 
     /** The map with all changes that this leader has made. */
     ClusterImage image() {
+        return filter.of(map.image(), meta.state());
+    }
+
+    /** The same with the volumes of all projects. Nothing of it may reach a tenant. */
+    ClusterImage wholeImage() {
         return map.image();
     }
 
     /** The newest map, on the leader only. */
     ClusterImage readyImage() {
         awaitReady();
-        return map.image();
+        return image();
     }
 
     void awaitReady() {
@@ -138,12 +235,21 @@ final class MetaLeader {
     }
 
     MetaReply change(MetaCommand command) {
-        return join(meta.propose(command), CHANGE_TIMEOUT_MS).orThrow();
+        return join(order(command), CHANGE_TIMEOUT_MS).orThrow();
+    }
+
+    /** The same without waiting. */
+    CompletableFuture<MetaReply> order(MetaCommand command) {
+        return meta.order(caller, action, command, clock.millis());
     }
 
     /** The same, also if another node leads by now. */
     MetaReply changeAnywhere(MetaCommand command) {
-        return join(meta.change(command, Duration.ofMillis(SETTLE_TIMEOUT_MS)), CHANGE_TIMEOUT_MS)
+        return join(
+                        meta.change(
+                                meta.audited(caller, action, command, clock.millis()),
+                                Duration.ofMillis(SETTLE_TIMEOUT_MS)),
+                        CHANGE_TIMEOUT_MS)
                 .orThrow();
     }
 
@@ -154,10 +260,10 @@ final class MetaLeader {
 
     ClusterImage settled(Predicate<ClusterImage> holds, long timeoutMs) {
         try {
-            return join(map.await(holds, timeoutMs), CHANGE_TIMEOUT_MS);
+            return filter.of(join(map.await(holds, timeoutMs), CHANGE_TIMEOUT_MS), meta.state());
         } catch (MirachException e) {
             if (e.code() == ErrorCode.TIMEOUT) {
-                return map.image();
+                return image();
             }
             throw e;
         }

@@ -9,6 +9,8 @@ import io.mirach.admin.NodeDutyRequest;
 import io.mirach.admin.NodeInitRequest;
 import io.mirach.admin.NodeSummary;
 import io.mirach.admin.NodeView;
+import io.mirach.admin.access.EnterRequest;
+import io.mirach.admin.access.FoundingView;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.DataDir;
 import io.mirach.model.GroupRecovery;
@@ -18,7 +20,6 @@ import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Replica;
 import io.mirach.model.StorageNode;
 import io.mirach.protocol.ErrorCode;
-import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.metadata.NodeCommand;
 import io.mirach.server.placement.Survival;
@@ -57,8 +58,8 @@ final class NodeAdmin {
      */
     NodeSummary add(AddNodeRequest request) {
         ClusterImage image = leader.readyImage();
-        AdminClient client = new AdminClient(List.of(HttpEndpoint.parse(request.httpAddress())));
-        NodeView view = client.node();
+        AdminClient client = leader.clientOf(request.httpAddress());
+        NodeView view = look(client);
         StorageNode known = image.nodes().get(view.name());
         boolean joins = known != null && known.duty().state() == NodeDuty.State.JOINING;
         requireAddable(request, image, view, known);
@@ -96,6 +97,43 @@ final class NodeAdmin {
                                         .filter(n -> n.duty().state() == NodeDuty.State.JOINING)
                                         .isEmpty());
         return leader.reports(joined).node(require(joined, view.name()));
+    }
+
+    private NodeView look(AdminClient node) {
+        try {
+            return node.node();
+        } catch (MirachException e) {
+            if (e.code() == ErrorCode.UNAUTHENTICATED && leader.state().security().isEmpty()) {
+                throw new MirachException(
+                                ErrorCode.CONFLICT,
+                                "that node has a state-dir, and this cluster is open",
+                                e)
+                        .withRemedy(
+                                "start it without one; add it when the cluster is to be secured");
+            }
+            throw leader.state().security().isEmpty()
+                    ? e
+                    : e.withRemedy("if it runs, it has to join by a code: mirach node invite NAME");
+        }
+    }
+
+    /**
+     * A node that has just used its code. It may be a member already, and have lost only its key.
+     */
+    FoundingView enter(String name, EnterRequest request) {
+        ClusterImage image = leader.readyImage();
+        NodeView view = leader.clientOf(request.httpAddress()).node();
+        if (!view.name().equals(name)) {
+            throw new MirachException(
+                    ErrorCode.CONFLICT,
+                    request.httpAddress() + " is the address of node '" + view.name() + "'");
+        }
+        Optional<StorageNode> known = Optional.ofNullable(image.nodes().get(name));
+        if (!view.initialised()
+                || known.filter(node -> node.duty().state() != NodeDuty.State.JOINING).isEmpty()) {
+            add(new AddNodeRequest(request.httpAddress(), known.isPresent()));
+        }
+        return new FoundingView(image.clusterId(), 0, List.of());
     }
 
     private void requireRelease(NodeView view) {

@@ -4,6 +4,8 @@ import io.mirach.admin.ProjectView;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Project;
 import io.mirach.model.VolumeLabels;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
 import io.mirach.server.metadata.VolumeCommand;
 import java.util.List;
 import java.util.TreeSet;
@@ -20,7 +22,10 @@ final class ProjectAdmin {
         ClusterImage image = leader.readyImage();
         TreeSet<String> names = new TreeSet<>(image.projects().keySet());
         names.add(VolumeLabels.DEFAULT_PROJECT);
-        return names.stream().map(name -> view(image, name)).toList();
+        return names.stream()
+                .filter(name -> leader.caller().tenant().orElse(name).equals(name))
+                .map(name -> view(image, name))
+                .toList();
     }
 
     private static ProjectView view(ClusterImage image, String name) {
@@ -35,6 +40,26 @@ final class ProjectAdmin {
 
     void remove(String name) {
         leader.readyImage();
+        // They would get the next project of that name.
+        leader.state().security().stream()
+                .flatMap(security -> security.trust().grants().values().stream())
+                .filter(grant -> grant.projects().contains(name))
+                .findFirst()
+                .ifPresent(
+                        grant -> {
+                            throw new MirachException(
+                                            ErrorCode.CONFLICT,
+                                            grant.role().word()
+                                                    + " "
+                                                    + grant.name()
+                                                    + " has access to project "
+                                                    + name)
+                                    .withRemedy(
+                                            "mirach access revoke "
+                                                    + grant.role().kind()
+                                                    + " "
+                                                    + grant.name());
+                        });
         leader.change(new VolumeCommand.RemoveProject(name));
     }
 }

@@ -15,6 +15,7 @@ import io.mirach.admin.RollbackRequest;
 import io.mirach.admin.Routes;
 import io.mirach.model.SnapshotName;
 import io.mirach.model.VolumeName;
+import io.mirach.model.trust.Permission;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.util.Optional;
@@ -23,26 +24,31 @@ import java.util.Optional;
 final class SnapshotRoutes {
     private SnapshotRoutes() {}
 
-    static void add(LeaderRoutes routes) {
+    static void add(ApiRoutes routes) {
         routes.get(
                 Routes.SNAPSHOTS,
+                Permission.SEE_VOLUMES,
                 (admin, request) -> admin.snapshotAdmin().all(new Paging(request)));
         routes.post(
                 Routes.SNAPSHOTS,
+                Permission.CHANGE_VOLUMES,
                 (admin, request) -> {
                     var body = body(request, CreateSnapshotSetRequest.class);
                     return admin.snapshotAdmin().createSet(body, IdempotencyKey.of(request, body));
                 });
         routes.get(
                 Routes.VOLUME_SNAPSHOTS,
+                Permission.SEE_VOLUMES,
                 (admin, request) ->
                         admin.snapshotAdmin().of(NamedVolume.of(request), new Paging(request)));
         routes.get(
                 Routes.SNAPSHOT,
+                Permission.SEE_VOLUMES,
                 (admin, request) ->
                         admin.snapshotAdmin().one(snapshotName(request), IfMatch.of(request)));
         routes.post(
                 Routes.VOLUME_SNAPSHOTS,
+                Permission.CHANGE_VOLUMES,
                 (admin, request) -> {
                     var body = body(request, CreateSnapshotRequest.class);
                     return admin.snapshotAdmin()
@@ -53,6 +59,7 @@ final class SnapshotRoutes {
                 });
         routes.get(
                 Routes.SNAPSHOT_CHANGES,
+                Permission.SEE_VOLUMES,
                 (admin, request) ->
                         admin.snapshotAdmin()
                                 .changes(
@@ -62,6 +69,7 @@ final class SnapshotRoutes {
                                         queryNumber(request, "offset").orElse(0L)));
         routes.post(
                 Routes.SNAPSHOT_DIGEST,
+                Permission.CHANGE_VOLUMES,
                 (admin, request) ->
                         admin.snapshotAdmin()
                                 .recordDigest(
@@ -70,6 +78,7 @@ final class SnapshotRoutes {
                                         body(request, RecordDigestRequest.class)));
         routes.delete(
                 Routes.SNAPSHOT,
+                Permission.CHANGE_VOLUMES,
                 (admin, request) ->
                         admin.snapshotAdmin()
                                 .delete(
@@ -78,6 +87,7 @@ final class SnapshotRoutes {
                                         HttpMessages.isSet(request, "deferred")));
         routes.post(
                 Routes.SNAPSHOT_PROTECTION,
+                Permission.CHANGE_VOLUMES,
                 (admin, request) ->
                         admin.snapshotAdmin()
                                 .protect(
@@ -86,6 +96,7 @@ final class SnapshotRoutes {
                                         body(request, ProtectSnapshotRequest.class)));
         routes.post(
                 Routes.SNAPSHOT_ROLLBACK,
+                Permission.CHANGE_VOLUMES,
                 (admin, request) ->
                         admin.snapshotAdmin()
                                 .rollBack(
@@ -94,6 +105,7 @@ final class SnapshotRoutes {
                                         body(request, RollbackRequest.class)));
         routes.post(
                 Routes.VOLUME_CLONES,
+                Permission.CHANGE_VOLUMES,
                 (admin, request) -> {
                     var body = body(request, CloneRequest.class);
                     return admin.cloneAdmin()
@@ -104,6 +116,7 @@ final class SnapshotRoutes {
                 });
         routes.post(
                 Routes.VOLUME_FLATTEN,
+                Permission.CHANGE_VOLUMES,
                 (admin, request) -> admin.cloneAdmin().flatten(NamedVolume.of(request)));
     }
 

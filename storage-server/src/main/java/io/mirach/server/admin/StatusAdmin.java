@@ -35,6 +35,7 @@ final class StatusAdmin {
     private final MetaLeader leader;
     private final NodeObservations observations;
     private final Upgrade upgrade;
+    private final SecurityReport security;
     private final StoredBytesSurvey survey;
     private final Supplier<Optional<HeartbeatReply>> lastAnswer;
     private final Clock clock;
@@ -46,12 +47,14 @@ final class StatusAdmin {
             MetaLeader leader,
             NodeObservations observations,
             Upgrade upgrade,
+            SecurityReport security,
             StoredBytesSurvey survey,
             Supplier<Optional<HeartbeatReply>> lastAnswer,
             Clock clock) {
         this.leader = leader;
         this.observations = observations;
         this.upgrade = upgrade;
+        this.security = security;
         this.survey = survey;
         this.lastAnswer = lastAnswer;
         this.clock = clock;
@@ -99,7 +102,8 @@ final class StatusAdmin {
         leader.awaitObserved();
         ClusterImage image = leader.readyImage();
         return HealthReport.of(image, leader.reports(image), leader.name(image))
-                .with(upgrade.view());
+                .with(upgrade.view())
+                .with(security.view());
     }
 
     /**

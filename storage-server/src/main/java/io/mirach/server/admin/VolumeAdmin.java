@@ -9,6 +9,8 @@ import io.mirach.admin.VolumeView;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeLabels;
+import io.mirach.model.trust.Permission;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.cluster.NodeObservations;
@@ -74,7 +76,9 @@ final class VolumeAdmin {
     }
 
     private MetaCommand creation(CreateVolumeRequest request) {
-        ClusterImage before = leader.readyImage();
+        leader.awaitReady();
+        // Names are unique in the whole cluster.
+        ClusterImage before = leader.wholeImage();
         if (before.volumeNamed(request.name()).isPresent()) {
             throw new MirachException(
                     ErrorCode.VOLUME_EXISTS, "there is a volume '" + request.name() + "' already");
@@ -87,7 +91,23 @@ final class VolumeAdmin {
                         before, group -> observations.unledMs(group.raftGroupId())),
                 clock.millis(),
                 request.strictReads(),
-                request.labels());
+                inOwnProject(request.labels()));
+    }
+
+    private VolumeLabels inOwnProject(VolumeLabels asked) {
+        String own = leader.caller().tenant().orElse(asked.project());
+        if (!asked.project().equals(VolumeLabels.DEFAULT_PROJECT)) {
+            requireOwnProject(asked.project());
+        }
+        return new VolumeLabels(own, asked.tags());
+    }
+
+    /** To a tenant there is no other. */
+    private void requireOwnProject(String project) {
+        if (!leader.caller().tenant().orElse(project).equals(project)) {
+            throw new MirachException(
+                    ErrorCode.NO_SUCH_PROJECT, "there is no project '" + project + "'");
+        }
     }
 
     /** A volume that is being created, once it can be used. */
@@ -110,6 +130,11 @@ final class VolumeAdmin {
 
     VolumeView change(NamedVolume named, VolumeSettings settings) {
         VolumeId id = named.in(leader.readyImage()).id();
+        settings.labels().flatMap(VolumeLabels.Change::project).ifPresent(this::requireOwnProject);
+        if (settings.limits().isPresent() && !leader.caller().may(Permission.MAINTAIN)) {
+            throw new MirachException(
+                    ErrorCode.FORBIDDEN, "I/O limits are set by the cluster's operators");
+        }
         // First the one that can be refused, for an unknown project or its quota: then nothing else
         // is changed either.
         if (settings.labels().isPresent()) {

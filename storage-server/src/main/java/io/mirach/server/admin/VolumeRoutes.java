@@ -18,6 +18,7 @@ import io.mirach.admin.Routes;
 import io.mirach.admin.ScheduleRequest;
 import io.mirach.admin.VolumeSettings;
 import io.mirach.model.Project;
+import io.mirach.model.trust.Permission;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 
@@ -25,27 +26,32 @@ import io.mirach.protocol.MirachException;
 final class VolumeRoutes {
     private VolumeRoutes() {}
 
-    static void add(LeaderRoutes routes) {
+    static void add(ApiRoutes routes) {
         volumes(routes);
         access(routes);
         projects(routes);
         trash(routes);
     }
 
-    private static void volumes(LeaderRoutes routes) {
+    private static void volumes(ApiRoutes routes) {
         routes.get(
-                Routes.VOLUMES, (admin, request) -> admin.volumeAdmin().all(new Paging(request)));
+                Routes.VOLUMES,
+                Permission.SEE_VOLUMES,
+                (admin, request) -> admin.volumeAdmin().all(new Paging(request)));
         routes.get(
                 Routes.VOLUME,
+                Permission.SEE_VOLUMES,
                 (admin, request) -> admin.volumeAdmin().one(NamedVolume.of(request)));
         routes.post(
                 Routes.VOLUMES,
+                Permission.CHANGE_VOLUMES,
                 (admin, request) -> {
                     var body = body(request, CreateVolumeRequest.class);
                     return admin.volumeAdmin().create(body, IdempotencyKey.of(request, body));
                 });
         routes.post(
                 Routes.VOLUME_SETTINGS,
+                Permission.CHANGE_VOLUMES,
                 (admin, request) ->
                         admin.volumeAdmin()
                                 .change(
@@ -53,6 +59,7 @@ final class VolumeRoutes {
                                         body(request, VolumeSettings.class)));
         routes.post(
                 Routes.VOLUME_SCHEDULE,
+                Permission.CHANGE_VOLUMES,
                 (admin, request) ->
                         admin.volumeAdmin()
                                 .schedule(
@@ -60,6 +67,7 @@ final class VolumeRoutes {
                                         body(request, ScheduleRequest.class)));
         routes.post(
                 Routes.VOLUME_SIZE,
+                Permission.CHANGE_VOLUMES,
                 (admin, request) ->
                         admin.volumeAdmin()
                                 .resize(
@@ -67,16 +75,23 @@ final class VolumeRoutes {
                                         body(request, ResizeRequest.class)));
         routes.post(
                 Routes.VOLUME_RENAME,
+                Permission.CHANGE_VOLUMES,
                 (admin, request) ->
                         admin.volumeAdmin()
                                 .rename(
                                         NamedVolume.of(request),
                                         body(request, RenameRequest.class)));
-        routes.delete(Routes.VOLUME, VolumeRoutes::delete);
+        routes.delete(
+                Routes.VOLUME,
+                Permission.CHANGE_VOLUMES,
+                (admin, request) -> delete(routes, admin, request));
     }
 
-    private static void delete(ClusterAdmin admin, Context request) {
+    private static void delete(ApiRoutes routes, ClusterAdmin admin, Context request) {
         boolean now = isSet(request, "now");
+        if (now) {
+            routes.require(request, Permission.PURGE);
+        }
         boolean withSnapshots = isSet(request, "with-snapshots");
         if (isSet(request, "deferred")) {
             admin.volumeAdmin().deleteDeferred(NamedVolume.of(request), now, withSnapshots);
@@ -85,9 +100,10 @@ final class VolumeRoutes {
         }
     }
 
-    private static void access(LeaderRoutes routes) {
+    private static void access(ApiRoutes routes) {
         routes.get(
                 Routes.ATTACHMENTS,
+                Permission.SEE_VOLUMES,
                 (admin, request) ->
                         new Paging(request)
                                 .of(
@@ -96,6 +112,7 @@ final class VolumeRoutes {
                                 .toList());
         routes.post(
                 Routes.VOLUME_EXPORT,
+                Permission.CHANGE_VOLUMES,
                 (admin, request) ->
                         admin.accessAdmin()
                                 .export(
@@ -104,6 +121,7 @@ final class VolumeRoutes {
                                         HttpMessages.patience(request)));
         routes.delete(
                 Routes.VOLUME_EXPORT,
+                Permission.CHANGE_VOLUMES,
                 (admin, request) ->
                         admin.accessAdmin()
                                 .removeExport(
@@ -112,6 +130,7 @@ final class VolumeRoutes {
                                         HttpMessages.patience(request)));
         routes.order(
                 Routes.VOLUME_DETACH,
+                Permission.CHANGE_VOLUMES,
                 (admin, request) ->
                         admin.accessAdmin()
                                 .detach(
@@ -119,13 +138,15 @@ final class VolumeRoutes {
                                         body(request, DetachRequest.class)));
     }
 
-    private static void projects(LeaderRoutes routes) {
+    private static void projects(ApiRoutes routes) {
         routes.get(
                 Routes.PROJECTS,
+                Permission.SEE_VOLUMES,
                 (admin, request) ->
                         Paging.byName(request, admin.projectAdmin().all(), ProjectView::name));
         routes.post(
                 Routes.PROJECT,
+                Permission.ADMINISTER,
                 (admin, request) ->
                         admin.projectAdmin()
                                 .set(
@@ -133,13 +154,18 @@ final class VolumeRoutes {
                                         body(request, Project.QuotaChange.class)));
         routes.delete(
                 Routes.PROJECT,
+                Permission.ADMINISTER,
                 (admin, request) -> admin.projectAdmin().remove(volumeName(request)));
     }
 
-    private static void trash(LeaderRoutes routes) {
-        routes.get(Routes.TRASH, (admin, request) -> admin.trashAdmin().all(new Paging(request)));
+    private static void trash(ApiRoutes routes) {
+        routes.get(
+                Routes.TRASH,
+                Permission.SEE_VOLUMES,
+                (admin, request) -> admin.trashAdmin().all(new Paging(request)));
         routes.post(
                 Routes.TRASH_RESTORE,
+                Permission.CHANGE_VOLUMES,
                 (admin, request) ->
                         admin.trashAdmin()
                                 .restore(
@@ -147,12 +173,14 @@ final class VolumeRoutes {
                                         body(request, RestoreRequest.class)));
         routes.delete(
                 Routes.TRASH,
+                Permission.PURGE,
                 (admin, request) -> {
                     requireCollection(request.path());
                     admin.trashAdmin().empty();
                 });
         routes.delete(
                 Routes.TRASHED,
+                Permission.PURGE,
                 (admin, request) ->
                         admin.trashAdmin()
                                 .purge(NamedVolume.of(request), queryNumber(request, "id")));

@@ -110,22 +110,25 @@ public final class ChunkService implements AutoCloseable {
         Map<Opcode, RequestHandler> handlers = new EnumMap<>(Opcode.class);
         handlers.put(
                 Opcode.WRITE,
-                body -> answer(body, WriteRequestCodec::decode, request -> write(request, times)));
+                (caller, body) ->
+                        answer(body, WriteRequestCodec::decode, request -> write(request, times)));
         handlers.put(
                 Opcode.ZERO,
-                body -> answer(body, ZeroRequestCodec::decode, request -> zero(request, times)));
+                (caller, body) ->
+                        answer(body, ZeroRequestCodec::decode, request -> zero(request, times)));
         handlers.put(
                 Opcode.READ,
-                body -> answer(body, ReadRequestCodec::decode, request -> read(request, times)));
+                (caller, body) ->
+                        answer(body, ReadRequestCodec::decode, request -> read(request, times)));
         handlers.put(
                 Opcode.BLOCK_STATUS,
-                body ->
+                (caller, body) ->
                         answer(body, BlockStatusRequestCodec::decode, this::blockStatus)
                                 .thenApply(
                                         reply -> BlockStatusReplyCodec.encode(reply, allocator)));
         handlers.put(
                 Opcode.GROUP_ORDER,
-                body ->
+                (caller, body) ->
                         empty(
                                 answer(
                                         body,

@@ -1,6 +1,7 @@
 package io.mirach.server.cluster;
 
 import io.mirach.model.ClusterImage;
+import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.cluster.GetMap;
@@ -218,13 +219,13 @@ public final class ClusterMap {
     }
 
     /** Answers a long poll, on the map thread. NOT_READY unless this {@link #isWhole}. */
-    public CompletableFuture<MapUpdate> poll(GetMap request) {
+    public CompletableFuture<MapUpdate> poll(Caller caller, GetMap request) {
         if (!isWhole()) {
             return CompletableFuture.failedFuture(notWhole());
         }
         CompletableFuture<MapUpdate> answer = new CompletableFuture<>();
         try {
-            thread.execute(() -> feed.poll(request, answer));
+            thread.execute(() -> feed.poll(caller, request, answer));
         } catch (RejectedExecutionException closing) {
             answer.completeExceptionally(
                     new MirachException(ErrorCode.SHUTTING_DOWN, "this node is stopping"));

@@ -9,8 +9,10 @@ import io.mirach.model.Gateway;
 import io.mirach.model.StorageNode;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
+import io.mirach.model.trust.Caller;
+import io.mirach.model.trust.Role;
+import io.mirach.model.trust.Sha256;
 import io.mirach.protocol.ErrorCode;
-import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.AttachReply;
@@ -27,17 +29,10 @@ import io.mirach.server.metadata.MetaCommandCodec;
 import io.mirach.server.metadata.MetaReply;
 import io.mirach.server.metadata.NodeCommand;
 import io.mirach.server.transport.RequestHandler;
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufAllocator;
-import io.netty.buffer.Unpooled;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -94,44 +89,52 @@ public final class ClusterService {
     /** The opcodes that this service answers. */
     public Map<Opcode, RequestHandler> handlers() {
         Map<Opcode, RequestHandler> handlers = new EnumMap<>(Opcode.class);
-        handlers.put(Opcode.GET_MAP, on(GetMap.class, this::getMap));
+        handlers.put(Opcode.GET_MAP, RequestHandler.ofJson(GetMap.class, this::getMap));
         handlers.put(
                 Opcode.GET_HEADS,
-                on(VolumeHeads.Query.class, query -> VolumeHeads.answer(map, query)));
-        handlers.put(Opcode.ATTACH, on(AttachRequest.class, this::attach));
-        handlers.put(Opcode.DETACH, on(DetachRequest.class, this::detach));
-        handlers.put(Opcode.RENEW_ATTACHMENTS, on(RenewAttachments.class, this::renew));
-        handlers.put(Opcode.REGISTER_GATEWAY, on(RegisterGateway.class, this::register));
-        handlers.put(Opcode.HEARTBEAT, on(NodeHeartbeat.class, this::heartbeat));
-        handlers.put(Opcode.META_CHANGE, on(JsonNode.class, this::change));
+                RequestHandler.ofJson(
+                        VolumeHeads.Query.class,
+                        (caller, query) -> VolumeHeads.answer(map, query)));
+        handlers.put(Opcode.ATTACH, RequestHandler.ofJson(AttachRequest.class, this::attach));
+        handlers.put(Opcode.DETACH, RequestHandler.ofJson(DetachRequest.class, this::detach));
+        handlers.put(
+                Opcode.RENEW_ATTACHMENTS,
+                RequestHandler.ofJson(RenewAttachments.class, this::renew));
+        handlers.put(
+                Opcode.REGISTER_GATEWAY,
+                RequestHandler.ofJson(RegisterGateway.class, this::register));
+        handlers.put(
+                Opcode.HEARTBEAT,
+                RequestHandler.ofJson(NodeHeartbeat.class, (caller, beat) -> heartbeat(beat)));
+        handlers.put(Opcode.META_CHANGE, RequestHandler.ofJson(JsonNode.class, this::change));
         return handlers;
     }
 
-    /** A handler of JSON; an absent answer is an empty body. */
-    private static <Q, R> RequestHandler on(
-            Class<Q> type, Function<Q, CompletableFuture<R>> action) {
-        return body -> action.apply(JsonBody.decode(body, type)).thenApply(ClusterService::body);
+    /** A stranger in a cluster that is still open must not get access that outlasts its closing. */
+    private CompletableFuture<MetaReply> change(Caller caller, JsonNode message) {
+        MetaCommand command = MetaCommandCodec.read(message);
+        if (command.level() == ClusterLevel.TRUST && caller.role() != Role.NODE) {
+            throw new MirachException(ErrorCode.FORBIDDEN, "this change takes a node's key");
+        }
+        return meta.propose(command);
     }
 
-    private static ByteBuf body(Object answer) {
-        return answer == null
-                ? Unpooled.EMPTY_BUFFER
-                : JsonBody.encode(answer, ByteBufAllocator.DEFAULT);
-    }
-
-    private CompletableFuture<MetaReply> change(JsonNode command) {
-        return meta.propose(MetaCommandCodec.read(command));
-    }
-
-    private CompletableFuture<MapUpdate> getMap(GetMap request) {
+    private CompletableFuture<MapUpdate> getMap(Caller caller, GetMap request) {
         return request.newest()
-                ? meta.ready().thenCompose(ready -> map.poll(request))
-                : map.poll(request);
+                ? meta.ready().thenCompose(ready -> map.poll(caller, request))
+                : map.poll(caller, request);
+    }
+
+    /** Logs changes in somebody's name; see {@link MetaGroup#order}. */
+    public interface Orders extends Function<MetaCommand, CompletableFuture<MetaReply>> {}
+
+    private Orders orders(Caller caller, Opcode action) {
+        return command -> meta.order(caller, action.name(), command, clock.millis());
     }
 
     // ---- attachments ----
 
-    private CompletableFuture<AttachReply> attach(AttachRequest request) {
+    private CompletableFuture<AttachReply> attach(Caller caller, AttachRequest request) {
         requireName("gateway", request.gateway());
         requireName("host", request.host());
         if (request.ownerSecret().isEmpty()) {
@@ -147,15 +150,17 @@ public final class ClusterService {
         return meta.ready()
                 .thenCompose(
                         ready -> {
+                            AttachRights.requireHolder(caller, request.gateway());
                             upgrade.admit(request.gateway(), request.level());
-                            Volume volume = requireVolume(map.image(), request.volume());
-                            return meta.propose(
+                            Volume volume = AttachRights.require(caller, map.image(), request);
+                            return orders(caller, Opcode.ATTACH)
+                                    .apply(
                                             new AccessCommand.Attach(
                                                     volume.id(),
                                                     request.mode(),
                                                     request.gateway(),
                                                     request.host(),
-                                                    sha256(request.ownerSecret()),
+                                                    Sha256.ofText(request.ownerSecret()),
                                                     request.force(),
                                                     request.migrationWindowMs(),
                                                     expired(volume.id()),
@@ -201,23 +206,29 @@ public final class ClusterService {
                 ErrorCode.FENCED, "the attachment was revoked before it was granted" + why);
     }
 
-    private CompletableFuture<Void> detach(DetachRequest request) {
-        String proof = sha256(request.ownerSecret());
+    private CompletableFuture<Void> detach(Caller caller, DetachRequest request) {
+        String proof = Sha256.ofText(request.ownerSecret());
         return meta.ready()
                 .thenCompose(
                         ready -> {
-                            requireOwner(request.volume(), request.epoch(), proof);
-                            return release(request.volume(), request.epoch());
+                            requireOwner(caller, request.volume(), request.epoch(), proof);
+                            return release(
+                                    orders(caller, Opcode.DETACH),
+                                    request.volume(),
+                                    request.epoch());
                         });
     }
 
     /** An epoch that is gone is nobody's. */
-    private void requireOwner(VolumeId volume, Epoch epoch, String proof) {
+    private void requireOwner(Caller caller, VolumeId volume, Epoch epoch, String proof) {
         boolean others =
                 map.image()
                         .accessTo(volume)
                         .attachment(epoch)
-                        .filter(a -> !a.ownerProofSha256().equals(proof))
+                        .filter(
+                                a ->
+                                        !a.ownerProofSha256().equals(proof)
+                                                || !caller.isHolder(a.gateway()))
                         .isPresent();
         if (others) {
             throw new MirachException(
@@ -226,8 +237,8 @@ public final class ClusterService {
     }
 
     /** Ends an attachment, and completes once no placement group admits it any longer. */
-    public CompletableFuture<Void> release(VolumeId volume, Epoch epoch) {
-        return meta.propose(new AccessCommand.Release(volume, epoch))
+    public CompletableFuture<Void> release(Orders orders, VolumeId volume, Epoch epoch) {
+        return orders.apply(new AccessCommand.Release(volume, epoch))
                 .thenApply(MetaReply::orThrow)
                 .thenCompose(reply -> gone(volume, a -> a.epoch().equals(epoch)));
     }
@@ -236,8 +247,9 @@ public final class ClusterService {
      * Takes a volume, and the order to offer it, from a gateway; completes once no placement group
      * admits it any longer.
      */
-    public CompletableFuture<Void> revoke(VolumeId volume, String gateway, String reason) {
-        return meta.propose(new AccessCommand.Revoke(volume, gateway, reason))
+    public CompletableFuture<Void> revoke(
+            Orders orders, VolumeId volume, String gateway, String reason) {
+        return orders.apply(new AccessCommand.Revoke(volume, gateway, reason))
                 .thenApply(MetaReply::orThrow)
                 .thenCompose(reply -> gone(volume, a -> a.gateway().equals(gateway)));
     }
@@ -249,14 +261,15 @@ public final class ClusterService {
                 .thenApply(image -> null);
     }
 
-    private CompletableFuture<Renewal> renew(RenewAttachments request) {
+    private CompletableFuture<Renewal> renew(Caller caller, RenewAttachments request) {
+        AttachRights.requireHolder(caller, request.gateway());
         // Only a leader whose map is complete may say that something is over.
         return meta.ready().thenApply(ready -> renewed(request));
     }
 
     private Renewal renewed(RenewAttachments request) {
         ClusterImage image = map.image();
-        String proof = sha256(request.ownerSecret());
+        String proof = Sha256.ofText(request.ownerSecret());
         List<Epoch> held = new ArrayList<>();
         Map<Epoch, String> ended = new HashMap<>();
         for (RenewAttachments.Held each : request.attachments()) {
@@ -280,13 +293,12 @@ public final class ClusterService {
 
     /** The volume of that name; NO_SUCH_VOLUME otherwise. */
     public static Volume requireVolume(ClusterImage image, String name) {
-        return image.volumeNamed(name)
-                .orElseThrow(
-                        () ->
-                                new MirachException(
-                                                ErrorCode.NO_SUCH_VOLUME,
-                                                "there is no volume '" + name + "'")
-                                        .withRemedy("mirach volume ls"));
+        return image.volumeNamed(name).orElseThrow(() -> noSuchVolume(name));
+    }
+
+    static MirachException noSuchVolume(String name) {
+        return new MirachException(ErrorCode.NO_SUCH_VOLUME, "there is no volume '" + name + "'")
+                .withRemedy("mirach volume ls");
     }
 
     private static void requireName(String what, String name) {
@@ -297,21 +309,11 @@ public final class ClusterService {
         }
     }
 
-    private static String sha256(String secret) {
-        try {
-            return HexFormat.of()
-                    .formatHex(
-                            MessageDigest.getInstance("SHA-256")
-                                    .digest(secret.getBytes(StandardCharsets.UTF_8)));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java has SHA-256", e);
-        }
-    }
-
     // ---- signs of life ----
 
-    private CompletableFuture<Void> register(RegisterGateway request) {
+    private CompletableFuture<Void> register(Caller caller, RegisterGateway request) {
         Gateway gateway = request.gateway();
+        AttachRights.requireHolder(caller, gateway.name());
         requireName("gateway", gateway.name());
         requireLeader();
         upgrade.admit(gateway.name(), request.level());
@@ -319,7 +321,8 @@ public final class ClusterService {
         if (gateway.equals(map.image().gateways().get(gateway.name()))) {
             return CompletableFuture.completedFuture(null);
         }
-        return meta.propose(new NodeCommand.AddGateway(gateway))
+        return orders(caller, Opcode.REGISTER_GATEWAY)
+                .apply(new NodeCommand.AddGateway(gateway))
                 .thenApply(MetaReply::orThrow)
                 .thenApply(reply -> null);
     }

@@ -3,6 +3,7 @@ package io.mirach.server.cluster;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
+import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.cluster.ClusterDelta;
@@ -63,12 +64,14 @@ final class MapFeed {
     }
 
     private static final class Poll {
+        final Caller caller;
         final GetMap request;
         final CompletableFuture<MapUpdate> answer;
         // Held here: it may leave the recent ones while the poll waits.
         Optional<ClusterImage> known = Optional.empty();
 
-        Poll(GetMap request, CompletableFuture<MapUpdate> answer) {
+        Poll(Caller caller, GetMap request, CompletableFuture<MapUpdate> answer) {
+            this.caller = caller;
             this.request = request;
             this.answer = answer;
         }
@@ -112,8 +115,8 @@ final class MapFeed {
     }
 
     /** Answers when there is news, or after the wait. */
-    void poll(GetMap request, CompletableFuture<MapUpdate> answer) {
-        Poll poll = new Poll(request, answer);
+    void poll(Caller caller, GetMap request, CompletableFuture<MapUpdate> answer) {
+        Poll poll = new Poll(caller, request, answer);
         if (hasNews(poll) || request.waitMs() <= 0) {
             answer(poll);
         } else if (waiting.size() >= MAX_POLLS) {
@@ -144,19 +147,22 @@ final class MapFeed {
     private void answer(Poll poll) {
         waiting.remove(poll);
         try {
-            poll.answer.complete(update(poll.request, poll.known));
+            poll.answer.complete(update(poll.caller, poll.request, poll.known));
         } catch (RuntimeException e) {
             poll.answer.completeExceptionally(e);
         }
     }
 
-    private MapUpdate update(GetMap request, Optional<ClusterImage> known) {
+    private MapUpdate update(Caller caller, GetMap request, Optional<ClusterImage> known) {
         long version = image.version();
         if (request.scope().isPresent() && version > 0 && version >= request.knownVersion()) {
-            return new MapUpdate(version, MapPart.answering(request, known, image));
+            return new MapUpdate(version, MapPart.answering(caller, request, known, image));
         }
         if (version <= request.knownVersion() || version == 0) {
             return new MapUpdate(version, Optional.empty(), Optional.empty());
+        }
+        if (!caller.isUnchecked()) {
+            throw new MirachException(ErrorCode.FORBIDDEN, "the whole cluster map is for nodes");
         }
         Optional<ClusterDelta> delta = known.map(base -> ClusterDelta.between(base, image));
         Collection<Volume> sent =

@@ -2,6 +2,7 @@ package io.mirach.server.cluster;
 
 import io.mirach.client.routing.ClusterRouting;
 import io.mirach.client.routing.RoutedRequest;
+import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.JsonBody;
@@ -10,10 +11,12 @@ import io.mirach.protocol.Opcode;
 import io.mirach.raft.OutcomeUnknownException;
 import io.mirach.raft.RefusedException;
 import io.mirach.raft.ReplicatedLog;
+import io.mirach.server.metadata.AuditCommand;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaCommandCodec;
 import io.mirach.server.metadata.MetaReply;
 import io.mirach.server.metadata.MetaState;
+import io.mirach.server.metadata.TrustCommand;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.time.Duration;
@@ -91,6 +94,20 @@ public final class MetaGroup {
         // A new leader may have yet to apply the raise.
         return ready().thenRun(() -> requireLevel(command.level(), "this change"))
                 .thenCompose(allowed -> log(command));
+    }
+
+    /** As {@link #propose}, with a record in the audit log if the cluster has one. */
+    public CompletableFuture<MetaReply> order(
+            Caller caller, String action, MetaCommand command, long nowMs) {
+        // A new leader may have yet to apply that the cluster is secured.
+        return ready().thenCompose(ready -> propose(audited(caller, action, command, nowMs)));
+    }
+
+    /** What {@link #order} logs. */
+    public MetaCommand audited(Caller caller, String action, MetaCommand command, long nowMs) {
+        return state.security().isPresent() || command instanceof TrustCommand
+                ? AuditCommand.Ordered.by(caller, action, command, nowMs)
+                : command;
     }
 
     private CompletableFuture<MetaReply> log(MetaCommand command) {

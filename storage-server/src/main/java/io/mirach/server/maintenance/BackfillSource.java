@@ -203,18 +203,18 @@ public final class BackfillSource {
     public Map<Opcode, RequestHandler> handlers() {
         return Map.of(
                 Opcode.BACKFILL_OPEN,
-                body -> {
+                (caller, body) -> {
                     BackfillMessages.Open order =
                             JsonBody.decode(body, BackfillMessages.Open.class);
                     return later(() -> JsonBody.encode(open(order), allocator));
                 },
                 Opcode.BACKFILL_READ,
-                body -> {
+                (caller, body) -> {
                     BackfillMessages.Read read = JsonBody.decode(body, BackfillMessages.Read.class);
                     return later(() -> BackfillMessages.encode(read(read), allocator));
                 },
                 Opcode.BACKFILL_CLOSE,
-                body -> {
+                (caller, body) -> {
                     BackfillMessages.Close close =
                             JsonBody.decode(body, BackfillMessages.Close.class);
                     return later(() -> close(close));

@@ -183,7 +183,7 @@ public final class Digests implements AutoCloseable {
     public Map<Opcode, RequestHandler> handlers() {
         return Map.of(
                 Opcode.DIGEST,
-                body -> {
+                (caller, body) -> {
                     ReplicaDigest.Query query = JsonBody.decode(body, ReplicaDigest.Query.class);
                     return CompletableFuture.completedFuture(
                             JsonBody.encode(answer(query), allocator));

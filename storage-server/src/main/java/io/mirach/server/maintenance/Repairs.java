@@ -188,7 +188,7 @@ public final class Repairs implements DamageListener, AutoCloseable {
     public Map<Opcode, RequestHandler> handlers() {
         return Map.of(
                 Opcode.COPY_BLOCK,
-                body -> {
+                (caller, body) -> {
                     RepairMessages.Ask ask = JsonBody.decode(body, RepairMessages.Ask.class);
                     try {
                         return CompletableFuture.supplyAsync(

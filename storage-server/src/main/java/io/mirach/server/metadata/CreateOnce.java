@@ -55,4 +55,9 @@ public record CreateOnce(String key, String request, int receiptsKept, MetaComma
         return new MetaTransition(
                 created.next().with(Collections.unmodifiableMap(receipts)), reply);
     }
+
+    @Override
+    public String described() {
+        return creation.described();
+    }
 }

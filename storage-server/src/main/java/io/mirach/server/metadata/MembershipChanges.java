@@ -6,6 +6,7 @@ import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.ReplicaSet;
 import io.mirach.model.StorageNode;
+import io.mirach.model.trust.Role;
 import io.mirach.protocol.ErrorCode;
 import java.util.HashMap;
 import java.util.Map;
@@ -90,6 +91,8 @@ final class MembershipChanges {
                         ErrorCode.CONFLICT,
                         "gateway '" + name + "' was given a volume meanwhile",
                         "mirach gateway ls")
-                : MetaTransition.to(state, ImageEdit.removeGateway(image, name));
+                : MetaTransition.to(
+                        state.withoutKeyOf(Role.GATEWAY, name),
+                        ImageEdit.removeGateway(image, name));
     }
 }

@@ -83,7 +83,18 @@ import io.mirach.model.ClusterImage;
     @JsonSubTypes.Type(
             value = SnapshotCommand.DeleteSnapshotDeferred.class,
             name = "delete-snapshot-deferred"),
-    @JsonSubTypes.Type(value = CreateOnce.class, name = "create-once")
+    @JsonSubTypes.Type(value = CreateOnce.class, name = "create-once"),
+    @JsonSubTypes.Type(value = TrustCommand.Secure.class, name = "secure"),
+    @JsonSubTypes.Type(value = TrustCommand.SetClosed.class, name = "set-closed"),
+    @JsonSubTypes.Type(value = TrustCommand.Invite.class, name = "invite"),
+    @JsonSubTypes.Type(value = TrustCommand.Redeem.class, name = "redeem"),
+    @JsonSubTypes.Type(value = TrustCommand.AddToken.class, name = "add-token"),
+    @JsonSubTypes.Type(value = TrustCommand.Revoke.class, name = "revoke-access"),
+    @JsonSubTypes.Type(value = TrustCommand.Rotate.class, name = "rotate-ca"),
+    @JsonSubTypes.Type(value = TrustCommand.Certified.class, name = "certified"),
+    @JsonSubTypes.Type(value = AuditCommand.Ordered.class, name = "ordered"),
+    @JsonSubTypes.Type(value = AuditCommand.Noted.class, name = "noted"),
+    @JsonSubTypes.Type(value = AuditCommand.Delivered.class, name = "audit-delivered")
 })
 public sealed interface MetaCommand
         permits NodeCommand,
@@ -92,6 +103,8 @@ public sealed interface MetaCommand
                 SnapshotCommand,
                 AccessCommand,
                 LevelCommand,
+                TrustCommand,
+                AuditCommand,
                 CreateOnce {
     /**
      * What this makes of a state. Pure; a refusal leaves the state as it is.
@@ -104,5 +117,10 @@ public sealed interface MetaCommand
     /** The level that must be in force before a leader logs this. Apply never asks for it. */
     default int level() {
         return 0;
+    }
+
+    /** For the audit log. A command that holds a secret says something else. */
+    default String described() {
+        return MetaCommandCodec.describe(this);
     }
 }

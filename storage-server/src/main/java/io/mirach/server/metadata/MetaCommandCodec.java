@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectReader;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
@@ -15,6 +16,7 @@ import io.netty.buffer.ByteBufInputStream;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.List;
 
 /**
  * How commands stand in the meta group's log: one format byte (2), then the command as JSON. What a
@@ -67,6 +69,12 @@ public final class MetaCommandCodec {
             entry.release();
             throw malformed(e);
         }
+    }
+
+    /** Its JSON, without what is long and says nothing to people. */
+    static String describe(MetaCommand command) {
+        ObjectNode json = Json.mapper().valueToTree(command);
+        return json.remove(List.of("slots", "ownerProofSha256")).toString();
     }
 
     private static MirachException malformed(IOException e) {

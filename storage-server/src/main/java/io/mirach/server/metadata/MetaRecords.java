@@ -49,7 +49,7 @@ import java.util.stream.Stream;
  * snapshot/VOLUME-ID/ID from level 2 on; below it, they are a part of their volume
  * </pre>
  *
- * Values are JSON.
+ * Values are JSON. {@link SecurityRecords} has further ones.
  */
 final class MetaRecords {
     private static final int FORMAT = 2;
@@ -77,7 +77,24 @@ final class MetaRecords {
     }
 
     /** What has to be written to get from one state to another. */
-    record Changes(Map<String, byte[]> puts, List<String> deletes) {}
+    record Changes(Map<String, byte[]> puts, List<String> deletes) {
+        void put(String key, Object value) {
+            puts.put(key, json(value));
+        }
+
+        /** Of a table whose records are {@code KIND/KEY}. */
+        <V> void between(String kind, Map<String, V> from, Map<String, V> to) {
+            to.forEach(
+                    (key, value) -> {
+                        if (!value.equals(from.get(key))) {
+                            put(kind + "/" + key, value);
+                        }
+                    });
+            from.keySet().stream()
+                    .filter(key -> !to.containsKey(key))
+                    .forEach(key -> deletes.add(kind + "/" + key));
+        }
+    }
 
     private MetaRecords() {}
 
@@ -92,8 +109,9 @@ final class MetaRecords {
             puts.put(LEVEL, json(to.level()));
         }
         if (!from.receipts().equals(to.receipts())) {
-            addReceipts(from.receipts(), to.receipts(), puts, deletes);
+            new Changes(puts, deletes).between(RECEIPT, from.receipts(), to.receipts());
         }
+        SecurityRecords.between(from, to, new Changes(puts, deletes));
         if (to.image().isPresent()) {
             ClusterImage image = to.image().get();
             ClusterImage base = from.image().orElseGet(() -> emptyLike(image));
@@ -189,22 +207,6 @@ final class MetaRecords {
         }
     }
 
-    private static void addReceipts(
-            Map<String, Receipt> from,
-            Map<String, Receipt> to,
-            Map<String, byte[]> puts,
-            List<String> deletes) {
-        to.forEach(
-                (key, receipt) -> {
-                    if (!receipt.equals(from.get(key))) {
-                        puts.put(RECEIPT + "/" + key, json(receipt));
-                    }
-                });
-        from.keySet().stream()
-                .filter(key -> !to.containsKey(key))
-                .forEach(key -> deletes.add(RECEIPT + "/" + key));
-    }
-
     private static void add(ClusterDelta delta, Map<String, byte[]> puts, List<String> deletes) {
         delta.nodes().forEach(n -> puts.put("node/" + n.name(), json(n)));
         delta.removedNodes().forEach(n -> deletes.add("node/" + n));
@@ -254,8 +256,13 @@ final class MetaRecords {
         private final Map<String, Project> projects = new HashMap<>();
         private final Map<String, Receipt> receipts = new HashMap<>();
 
+        private final SecurityRecords security = new SecurityRecords();
+
         void add(String key, byte[] value) {
             String[] parts = key.split("/", 3);
+            if (security.add(parts, value)) {
+                return;
+            }
             switch (parts[0]) {
                 case STATE, LEVEL -> heads.put(key, value);
                 case RECEIPT ->
@@ -335,7 +342,12 @@ final class MetaRecords {
                             ? read(heads.get(LEVEL), ClusterLevel.class)
                             : ClusterLevel.FIRST;
             return new MetaState(
-                    image, head.counters(), level, Collections.unmodifiableMap(receipts));
+                    image,
+                    head.counters(),
+                    level,
+                    Collections.unmodifiableMap(receipts),
+                    security.security(),
+                    security.audit());
         }
     }
 
@@ -355,7 +367,7 @@ final class MetaRecords {
         return read(value, Head.class);
     }
 
-    private static <T> T read(byte[] value, Class<T> type) {
+    static <T> T read(byte[] value, Class<T> type) {
         ObjectReader reader = Json.mapper().readerFor(type);
         try {
             return reader.readValue(value);

@@ -2,6 +2,7 @@ package io.mirach.server.metadata;
 
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
+import io.mirach.model.trust.Role;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -13,12 +14,15 @@ import java.util.Optional;
  * @param counters the ids to draw next
  * @param level beside the map, never in it: older releases read maps
  * @param receipts by idempotency key; beside the map, too. Not copied: nobody changes it
+ * @param security empty while the cluster is open to everybody
  */
 public record MetaState(
         Optional<ClusterImage> image,
         Counters counters,
         ClusterLevel level,
-        Map<String, Receipt> receipts) {
+        Map<String, Receipt> receipts,
+        Optional<Security> security,
+        AuditLog audit) {
     /**
      * Ids are drawn from here and never used again.
      *
@@ -54,16 +58,38 @@ public record MetaState(
         Objects.requireNonNull(level, "level");
     }
 
+    /** Of a cluster that was never secured. */
+    public MetaState(
+            Optional<ClusterImage> image,
+            Counters counters,
+            ClusterLevel level,
+            Map<String, Receipt> receipts) {
+        this(image, counters, level, receipts, Optional.empty(), AuditLog.EMPTY);
+    }
+
+    MetaState with(Security next) {
+        return new MetaState(image, counters, level, receipts, Optional.of(next), audit);
+    }
+
+    MetaState with(AuditLog next) {
+        return new MetaState(image, counters, level, receipts, security, next);
+    }
+
+    /** A node or gateway that leaves the map loses its key. */
+    MetaState withoutKeyOf(Role role, String name) {
+        return security.map(known -> with(known.revoke(role.kind(), name))).orElse(this);
+    }
+
     MetaState with(ClusterImage next, Counters nextCounters) {
-        return new MetaState(Optional.of(next), nextCounters, level, receipts);
+        return new MetaState(Optional.of(next), nextCounters, level, receipts, security, audit);
     }
 
     MetaState with(ClusterLevel next) {
-        return new MetaState(image, counters, next, receipts);
+        return new MetaState(image, counters, next, receipts, security, audit);
     }
 
     MetaState with(Map<String, Receipt> next) {
-        return new MetaState(image, counters, level, next);
+        return new MetaState(image, counters, level, next, security, audit);
     }
 
     long version() {

@@ -4,6 +4,7 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.DataDir;
 import io.mirach.model.NodeDuty;
 import io.mirach.model.StorageNode;
+import io.mirach.model.trust.Role;
 import io.mirach.protocol.ErrorCode;
 import java.util.List;
 import java.util.UUID;
@@ -133,7 +134,8 @@ final class NodeChanges {
                             + (replicas == 1 ? " replica" : " replicas"),
                     "mirach node drain " + name);
         }
-        return MetaTransition.to(state, ImageEdit.removeNode(image, name));
+        return MetaTransition.to(
+                state.withoutKeyOf(Role.NODE, name), ImageEdit.removeNode(image, name));
     }
 
     private static MetaTransition unknown(MetaState state, String name) {

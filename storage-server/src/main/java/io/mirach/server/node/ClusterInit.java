@@ -6,13 +6,16 @@ import io.mirach.admin.InitRequest;
 import io.mirach.admin.NodeView;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.StorageNode;
+import io.mirach.model.trust.Trust;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
-import io.mirach.server.admin.ClusterFormation;
 import io.mirach.server.admin.NodeControl;
 import io.mirach.server.metadata.NodeCommand;
+import io.mirach.server.metadata.Security;
+import io.mirach.server.metadata.TrustCommand;
+import io.mirach.tls.Credentials;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -32,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * reconciler creates the placement groups. Interrupted anywhere and asked again, it goes on with
  * the plan. Blocks; one at a time.
  */
-final class ClusterInit implements ClusterFormation {
+final class ClusterInit {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterInit.class);
     private static final String PLAN_FILE = "cluster-init.json";
 
@@ -44,25 +47,29 @@ final class ClusterInit implements ClusterFormation {
         /** Logs the first map, and waits until it is known here. */
         void log(NodeCommand.FormCluster form);
 
+        void log(TrustCommand.Secure first);
+
         ClusterView view();
     }
 
     private final NodeControl self;
     private final NodeDir planDir;
+    private final Credentials credentials;
     private final Membership membership;
     private final ReentrantLock oneAtATime = new ReentrantLock();
 
     /**
      * @param planDir where the plan is kept
      */
-    ClusterInit(NodeControl self, NodeDir planDir, Membership membership) {
+    ClusterInit(NodeControl self, NodeDir planDir, Membership membership, Credentials credentials) {
+        this.credentials = credentials;
         this.self = self;
         this.planDir = planDir;
         this.membership = membership;
     }
 
-    @Override
-    public ClusterView form(InitRequest request) {
+    /** Safe to repeat after an interruption. */
+    ClusterView form(InitRequest request) {
         if (!oneAtATime.tryLock()) {
             throw new MirachException(
                             ErrorCode.CONFLICT, "a cluster is being formed by this node already")
@@ -78,6 +85,12 @@ final class ClusterInit implements ClusterFormation {
         }
     }
 
+    /** The same for nodes that have joined this one; see {@link Founding}. */
+    void formClosed(InitRequest request, Security first) {
+        form(request);
+        membership.log(new TrustCommand.Secure(first));
+    }
+
     private ClusterView formAlone(InitRequest request) throws IOException {
         Set<String> addresses = addresses(request);
         Optional<ClusterImage> formed = membership.image().filter(i -> i.version() > 0);
@@ -91,7 +104,15 @@ final class ClusterInit implements ClusterFormation {
             requireNew(views);
             plan =
                     InitPlanner.plan(
-                            views, self.view().name(), request.placementGroups(), UUID::randomUUID);
+                            views,
+                            self.view().name(),
+                            request.placementGroups(),
+                            credentials
+                                    .keyring()
+                                    .trust()
+                                    .map(Trust::clusterId)
+                                    .orElseGet(UUID::randomUUID),
+                            UUID::randomUUID);
             write(plan);
             LOG.info(
                     "forming cluster {} of {}",
@@ -172,8 +193,8 @@ final class ClusterInit implements ClusterFormation {
         return views;
     }
 
-    private static AdminClient client(String address) {
-        return new AdminClient(List.of(HttpEndpoint.parse(address)));
+    private AdminClient client(String address) {
+        return new AdminClient(List.of(HttpEndpoint.parse(address)), credentials);
     }
 
     private static void requireNew(Map<String, NodeView> views) {

@@ -22,25 +22,41 @@ record ClusterLinks(
         NodeAddresses addresses,
         NodeConnections connections,
         NodeConnections leaseConnections,
-        ClusterRouting routing)
+        ClusterRouting routing,
+        NodeSecurity security)
         implements AutoCloseable {
     /**
      * @param loops must outlive the links
      */
-    static ClusterLinks open(UUID clusterId, StorageNode self, ClusterMap map, EventLoops loops) {
+    static ClusterLinks open(
+            UUID clusterId,
+            StorageNode self,
+            ClusterMap map,
+            EventLoops loops,
+            NodeSecurity security) {
         NodeAddresses addresses = new NodeAddresses(map::topology);
         addresses.told(self);
-        NodeConnections connections = connect(clusterId, self, loops);
+        NodeConnections connections = connect(clusterId, self, loops, security);
         ClusterRouting routing =
                 new ClusterRouting(
                         addresses::image, connections, loops.next(), RoutingConfig.DEFAULT);
         return new ClusterLinks(
-                clusterId, map, addresses, connections, connect(clusterId, self, loops), routing);
+                clusterId,
+                map,
+                addresses,
+                connections,
+                connect(clusterId, self, loops, security),
+                routing,
+                security);
     }
 
-    private static NodeConnections connect(UUID clusterId, StorageNode self, EventLoops loops) {
+    private static NodeConnections connect(
+            UUID clusterId, StorageNode self, EventLoops loops, NodeSecurity security) {
         return new NodeConnections(
-                loops, TransportConfig.DEFAULT, self.name(), () -> Optional.of(clusterId));
+                loops,
+                TransportConfig.DEFAULT.with(security.credentials()),
+                self.name(),
+                () -> Optional.of(clusterId));
     }
 
     Optional<String> addressOfDataDir(UUID dataDir) {

@@ -22,6 +22,7 @@ import io.mirach.server.metadata.LevelCommand;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaReply;
 import io.mirach.server.metadata.NodeCommand;
+import io.mirach.server.metadata.TrustCommand;
 import io.mirach.server.store.StoreMemory;
 import io.mirach.server.telemetry.NodeMetrics;
 import io.mirach.server.telemetry.ReplicaMetrics;
@@ -31,6 +32,7 @@ import io.mirach.server.transport.RequestHandler;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Collection;
 import java.util.Deque;
 import java.util.EnumMap;
 import java.util.List;
@@ -61,6 +63,7 @@ public final class ClusterMember implements AutoCloseable {
     private final ClusterLinks links;
     private final MetaGroup meta;
     private final MetaServices metaServices;
+    private final SecurityServices securityServices;
     private final ReplicaServices replicas;
     private final HostedGroups hosted;
     private final Heartbeats heartbeats;
@@ -73,6 +76,7 @@ public final class ClusterMember implements AutoCloseable {
     private ClusterMember(
             NodeConfig config,
             NodeIdentity identity,
+            NodeSecurity security,
             NodeMetrics metrics,
             RaftHost.FailureListener failureListener,
             Deque<Runnable> opened)
@@ -88,7 +92,7 @@ public final class ClusterMember implements AutoCloseable {
         EventLoops loops = EventLoops.start("mirach-io", config.eventLoops());
         opened.push(loops::close);
         ClusterMap map = MapCache.open(identity, threads);
-        this.links = ClusterLinks.open(clusterId, self, map, loops);
+        this.links = ClusterLinks.open(clusterId, self, map, loops, security);
         opened.push(links::close);
 
         this.replicas = new ReplicaServices(config, links, threads, metrics);
@@ -96,6 +100,8 @@ public final class ClusterMember implements AutoCloseable {
                 new MetaGroup(
                         () -> replicas.groups().flatMap(HostedGroups::metaLog), links.routing());
         this.metaServices = new MetaServices(config, self, links, meta, threads);
+        this.securityServices = new SecurityServices(config, links, meta, threads, loops);
+        opened.push(securityServices::close);
         this.hosted = replicas.open(identity, memory, metaServices, failureListener, opened);
 
         DiskUsage usage = new DiskUsage(identity.dirs(), hosted::room, hosted::syncTime);
@@ -107,6 +113,7 @@ public final class ClusterMember implements AutoCloseable {
                         config.name(),
                         heartbeats::leaderHttpAddress,
                         identity::level,
+                        security.credentials(),
                         threads.forwarding);
         NativeServer nativeServer = startNative(config, loops, metrics);
         opened.push(nativeServer::close);
@@ -127,13 +134,15 @@ public final class ClusterMember implements AutoCloseable {
     static ClusterMember start(
             NodeConfig config,
             NodeIdentity identity,
+            NodeSecurity security,
             NodeMetrics metrics,
             RaftHost.FailureListener failureListener)
             throws IOException {
         Deque<Runnable> opened = new ArrayDeque<>();
         ClusterMember member;
         try {
-            member = new ClusterMember(config, identity, metrics, failureListener, opened);
+            member =
+                    new ClusterMember(config, identity, security, metrics, failureListener, opened);
         } catch (IOException | RuntimeException e) {
             opened.forEach(Runnable::run);
             throw e;
@@ -144,6 +153,7 @@ public final class ClusterMember implements AutoCloseable {
 
     private void startBackgroundWork() {
         heartbeats.start(threads.node);
+        securityServices.start(threads.keys);
         metaServices.reconciler().start();
         new MapFollowing(
                         links.map(),
@@ -168,14 +178,17 @@ public final class ClusterMember implements AutoCloseable {
             throws IOException {
         Map<Opcode, RequestHandler> handlers = new EnumMap<>(replicas.startHandlers());
         handlers.putAll(metaServices.handlers());
+        handlers.replaceAll(securityServices::guarded);
         handlers.replaceAll(metrics.requests()::measured);
+        handlers.putAll(securityServices.handlers());
         handlers.put(Opcode.LEASE_CLAIMS, replicas.leaseHandler());
         return NativeServer.start(
                 NativeServerConfig.at(config.nativeAddress()),
                 loops,
                 handlers,
                 config.name(),
-                () -> Optional.of(links.clusterId()));
+                () -> Optional.of(links.clusterId()),
+                links.security().authenticator());
     }
 
     /** Tells the replicas where their peers are, now and whenever that may have changed. */
@@ -184,6 +197,7 @@ public final class ClusterMember implements AutoCloseable {
         reach.run();
         new Neighbours(
                         config.endpoints(),
+                        links.security().credentials(),
                         links.clusterId(),
                         links.addresses(),
                         heartbeats::isUnanswered,
@@ -208,14 +222,24 @@ public final class ClusterMember implements AutoCloseable {
     /** Logs the first map and waits until it is known here. */
     void form(NodeCommand.FormCluster form) {
         log(form);
+        raise(form.nodes());
+        await(links.map().await(image -> image.version() > 0, FORM_TIMEOUT.toMillis()));
+    }
+
+    /** Of a cluster that is formed. The raise may be missing, if forming was interrupted. */
+    void secure(TrustCommand.Secure first) {
+        raise(topology().nodes().values());
+        log(first);
+    }
+
+    private void raise(Collection<StorageNode> nodes) {
         // All nodes of a new cluster were given the same level with their identities.
         int level = identity.level();
         if (level > 0) {
-            Set<UUID> dirs = LevelCommand.dataDirs(form.nodes());
+            Set<UUID> dirs = LevelCommand.dataDirs(nodes);
             log(new LevelCommand.Raising(level, dirs));
             log(new LevelCommand.Raised(level, dirs));
         }
-        await(links.map().await(image -> image.version() > 0, FORM_TIMEOUT.toMillis()));
     }
 
     private void log(MetaCommand command) {

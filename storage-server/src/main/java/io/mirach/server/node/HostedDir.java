@@ -1,9 +1,9 @@
 package io.mirach.server.node;
 
-import io.mirach.client.transport.ClusterSocket;
 import io.mirach.raft.BackfillListener;
 import io.mirach.raft.CommandTimes;
 import io.mirach.raft.LogPosition;
+import io.mirach.raft.PeerConnections;
 import io.mirach.raft.RaftHost;
 import io.mirach.raft.RaftHostConfig;
 import io.mirach.raft.ReadLease;
@@ -56,7 +56,8 @@ final class HostedDir implements Backfills.Target, AutoCloseable {
             RaftHost.FailureListener failureListener,
             Backfills backfills,
             Digests digests,
-            Function<String, CommandTimes> timesOfDir) {}
+            Function<String, CommandTimes> timesOfDir,
+            PeerConnections peers) {}
 
     private final Path path;
     private final Path raftPath;
@@ -84,7 +85,7 @@ final class HostedDir implements Backfills.Target, AutoCloseable {
         try {
             this.host =
                     RatisHost.start(
-                            raftConfig(dir, raftAddress, around.config()),
+                            raftConfig(dir, raftAddress, around),
                             new Machines(),
                             around.leaseChannel(),
                             failureListener,
@@ -112,8 +113,9 @@ final class HostedDir implements Backfills.Target, AutoCloseable {
         return new HostedDir(dir, raftAddress, around);
     }
 
-    private static RaftHostConfig raftConfig(NodeDir dir, String raftAddress, NodeConfig config)
+    private static RaftHostConfig raftConfig(NodeDir dir, String raftAddress, Surroundings around)
             throws IOException {
+        NodeConfig config = around.config();
         UUID peer = dir.identity().orElseThrow().dirId();
         RaftHostConfig defaults = RaftHostConfig.defaults(peer, dir.raftPath(), raftAddress);
         long capacityBytes = Files.getFileStore(dir.path()).getTotalSpace();
@@ -137,7 +139,7 @@ final class HostedDir implements Backfills.Target, AutoCloseable {
                 // The log is purged with a checkpoint: it should not outgrow what is kept by much.
                 Math.min(defaults.checkpointBytes(), retentionBytes),
                 retentionBytes,
-                ClusterSocket::setUp);
+                around.peers());
     }
 
     private final class Machines implements RaftHost.StateMachines {

@@ -26,7 +26,11 @@ final class InitPlanner {
      * @param ids draws ids
      */
     static InitPlan plan(
-            Map<String, NodeView> views, String self, int placementGroups, Supplier<UUID> ids) {
+            Map<String, NodeView> views,
+            String self,
+            int placementGroups,
+            UUID clusterId,
+            Supplier<UUID> ids) {
         Map<String, StorageNode> nodes = new LinkedHashMap<>();
         views.values().forEach(view -> nodes.put(view.name(), view.asNode(ids)));
         List<StorageNode> metaNodes = ReplicaPlacement.metaMembers(nodes.values(), self);
@@ -34,7 +38,7 @@ final class InitPlanner {
                 metaNodes.stream().map(InitPlanner::metaMember).toList();
         int level =
                 views.values().stream().mapToInt(view -> view.level().orElse(0)).min().orElse(0);
-        UUID clusterId = ids.get();
+
         UUID metaGroupId = ids.get();
         List<InitPlan.PlannedNode> planned = new ArrayList<>();
         views.forEach(

@@ -20,20 +20,28 @@ import io.mirach.server.maintenance.Scrubs;
 import io.mirach.server.maintenance.Verification;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.MetadataStateMachine;
+import io.mirach.server.metadata.Security;
 import io.mirach.server.reconcile.GroupSteps;
 import io.mirach.server.reconcile.Reconciler;
 import io.mirach.server.reconcile.VolumeSteps;
 import io.mirach.server.transport.RequestHandler;
+import io.mirach.tls.Keyring;
 import java.time.Clock;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * What a node needs to lead the meta group: observations of the others, plans, the reconciler and
  * the answers to orders. Every node has them ready. Wiring only. Thread-safe.
  */
 final class MetaServices implements MetadataStateMachine.Listener {
+    private static final Logger LOG = LoggerFactory.getLogger(MetaServices.class);
+
     private final ClusterLinks links;
     private final MetaGroup meta;
     private final NodeObservations observations;
@@ -44,6 +52,8 @@ final class MetaServices implements MetadataStateMachine.Listener {
     private final ClusterService service;
     private final MetaLeadership leadership;
     private final Reconciler reconciler;
+    private final boolean feedsSyslog;
+    private final Executor keys;
 
     MetaServices(
             NodeConfig config,
@@ -52,6 +62,8 @@ final class MetaServices implements MetadataStateMachine.Listener {
             MetaGroup meta,
             MemberThreads threads) {
         this.links = links;
+        this.feedsSyslog = config.security().auditSyslog().isPresent();
+        this.keys = threads.keys;
         this.meta = meta;
         this.observations = new NodeObservations(System::nanoTime);
         this.terms = new AttachmentTerms(config.attachmentTerm(), System::nanoTime);
@@ -108,18 +120,21 @@ final class MetaServices implements MetadataStateMachine.Listener {
      */
     ClusterAdmin admin(Supplier<Optional<HeartbeatReply>> lastAnswer) {
         return new ClusterAdmin(
-                links.map(),
-                meta,
-                observations,
-                terms,
-                service,
-                survey,
-                new ChangedBlocks(links.routing()),
-                verification,
-                scrubs,
-                leadership,
-                lastAnswer,
-                Clock.systemUTC());
+                new ClusterAdmin.Parts(
+                        links.map(),
+                        meta,
+                        observations,
+                        terms,
+                        service,
+                        survey,
+                        new ChangedBlocks(links.routing()),
+                        verification,
+                        scrubs,
+                        leadership,
+                        lastAnswer,
+                        links.connections(),
+                        feedsSyslog,
+                        Clock.systemUTC()));
     }
 
     Map<Opcode, RequestHandler> handlers() {
@@ -138,6 +153,22 @@ final class MetaServices implements MetadataStateMachine.Listener {
     @Override
     public void reached(MetaState state) {
         meta.reached(state);
+        Keyring keyring = links.security().keyring();
+        if (state.security()
+                .filter(known -> known.trust().version() > keyring.trustVersion())
+                .isPresent()) {
+            try {
+                // It goes to the disk, and this is the apply thread.
+                keys.execute(
+                        () ->
+                                meta.state()
+                                        .security()
+                                        .map(Security::trust)
+                                        .ifPresent(keyring::adopt));
+            } catch (RejectedExecutionException stopping) {
+                LOG.debug("a trust comes at the end");
+            }
+        }
     }
 
     @Override

@@ -5,6 +5,7 @@ import io.mirach.admin.NodeView;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.cluster.NodeAddresses;
+import io.mirach.tls.Credentials;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -26,6 +27,7 @@ final class Neighbours {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
     private final List<HttpEndpoint> endpoints;
+    private final Credentials credentials;
     private final UUID clusterId;
     private final NodeAddresses addresses;
     private final BooleanSupplier alone;
@@ -37,11 +39,13 @@ final class Neighbours {
      */
     Neighbours(
             List<HttpEndpoint> endpoints,
+            Credentials credentials,
             UUID clusterId,
             NodeAddresses addresses,
             BooleanSupplier alone,
             Runnable found) {
         this.endpoints = endpoints;
+        this.credentials = credentials;
         this.clusterId = clusterId;
         this.addresses = addresses;
         this.alone = alone;
@@ -61,7 +65,8 @@ final class Neighbours {
         }
         for (HttpEndpoint endpoint : endpoints) {
             try {
-                NodeView node = new AdminClient(List.of(endpoint), TIMEOUT, TIMEOUT).node();
+                NodeView node =
+                        new AdminClient(List.of(endpoint), credentials, TIMEOUT, TIMEOUT).node();
                 if (node.initialised() && node.clusterId().equals(Optional.of(clusterId))) {
                     addresses.told(node.asNode(UUID::randomUUID));
                 }

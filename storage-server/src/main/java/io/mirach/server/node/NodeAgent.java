@@ -46,7 +46,7 @@ public final class NodeAgent {
         handlers.put(Opcode.SUCCEED_REPLICA, on(ReplicaOrder.Succeed.class, this::succeed));
         handlers.put(
                 Opcode.CHANGE_MEMBERS,
-                body -> {
+                (caller, body) -> {
                     ReplicaOrder.ChangeMembers order =
                             JsonBody.decode(body, ReplicaOrder.ChangeMembers.class);
                     return changeMembers(order)
@@ -62,7 +62,7 @@ public final class NodeAgent {
 
     private static <O> RequestHandler on(
             Class<O> type, Function<O, CompletableFuture<Void>> action) {
-        return body -> {
+        return (caller, body) -> {
             O order = JsonBody.decode(body, type);
             return action.apply(order).handle((done, failure) -> finished(order, failure));
         };

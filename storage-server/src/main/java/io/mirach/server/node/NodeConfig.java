@@ -46,7 +46,8 @@ public record NodeConfig(
         int eventLoops,
         Duration attachmentTerm,
         Duration trashKeep,
-        List<HttpEndpoint> endpoints) {
+        List<HttpEndpoint> endpoints,
+        SecurityConfig security) {
     public static final int DEFAULT_EVENT_LOOPS = 2;
     public static final Duration DEFAULT_TRASH_KEEP = Duration.ofDays(7);
     private static final int MAX_DATA_DIRS = 64;
@@ -138,6 +139,17 @@ public record NodeConfig(
                 "attachment-term: from 1s to 60m");
         require(eventLoops >= 1 && eventLoops <= 256, "limits.threads: from 1 to 256");
         require(!trashKeep.isNegative(), "trash-keep: at least 0s");
+        for (Path dir : dataDirs) {
+            require(
+                    security.stateDir()
+                            .filter(
+                                    state ->
+                                            state.toAbsolutePath()
+                                                    .normalize()
+                                                    .startsWith(dir.toAbsolutePath().normalize()))
+                            .isEmpty(),
+                    "state-dir: not in a data dir, or whoever steals that disk has this node's key");
+        }
     }
 
     /** With the default term of attachments, and the default time in the trash. */
@@ -169,7 +181,8 @@ public record NodeConfig(
                 eventLoops,
                 AttachmentTerms.DEFAULT_TERM,
                 DEFAULT_TRASH_KEEP,
-                List.of());
+                List.of(),
+                SecurityConfig.NONE);
     }
 
     public NodeConfig withAttachmentTerm(Duration term) {
@@ -188,7 +201,8 @@ public record NodeConfig(
                 eventLoops,
                 term,
                 trashKeep,
-                endpoints);
+                endpoints,
+                security);
     }
 
     public NodeConfig withReplication(Replication changed) {
@@ -207,7 +221,8 @@ public record NodeConfig(
                 eventLoops,
                 attachmentTerm,
                 trashKeep,
-                endpoints);
+                endpoints,
+                security);
     }
 
     public NodeConfig withEndpoints(List<HttpEndpoint> others) {
@@ -226,7 +241,28 @@ public record NodeConfig(
                 eventLoops,
                 attachmentTerm,
                 trashKeep,
-                others);
+                others,
+                security);
+    }
+
+    public NodeConfig with(SecurityConfig changed) {
+        return new NodeConfig(
+                name,
+                dataDirs,
+                nativeAddress,
+                httpAddress,
+                raftAddress,
+                zone,
+                rack,
+                labels,
+                store,
+                chunks,
+                replication,
+                eventLoops,
+                attachmentTerm,
+                trashKeep,
+                endpoints,
+                changed);
     }
 
     private static boolean isRaftPort(NodeAddress raft, int dirs, NodeAddress other) {

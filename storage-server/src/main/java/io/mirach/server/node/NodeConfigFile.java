@@ -28,6 +28,8 @@ import java.util.Optional;
  * native-address: 10.0.0.1:7481
  * http-address: 10.0.0.1:7480
  * raft-address: 10.0.0.1:7482        # of the first data dir; the others take the ports after it
+ * state-dir: /var/lib/mirach/node    # its key and admin socket; needed for a closed cluster
+ * audit-syslog: 127.0.0.1:514        # gets the audit log by TCP
  * zone: zone-a                       # failure domains; may be left out
  * rack: rack-1
  * labels: {disk: nvme}
@@ -77,6 +79,8 @@ public final class NodeConfigFile {
             String scrubEvery,
             String trashKeep,
             List<String> endpoints,
+            String stateDir,
+            String auditSyslog,
             Limits limits) {}
 
     /** The part under {@code limits}. */
@@ -131,7 +135,12 @@ public final class NodeConfigFile {
                 time("trash-keep", content.trashKeep(), NodeConfig.DEFAULT_TRASH_KEEP),
                 Optional.ofNullable(content.endpoints()).orElse(List.of()).stream()
                         .flatMap(text -> endpoints(text).stream())
-                        .toList());
+                        .toList(),
+                new SecurityConfig(
+                        Optional.ofNullable(content.stateDir())
+                                .map(text -> path("state-dir", text)),
+                        Optional.ofNullable(content.auditSyslog())
+                                .map(text -> address("audit-syslog", text))));
     }
 
     private static List<HttpEndpoint> endpoints(String text) {

@@ -24,6 +24,7 @@ import java.util.stream.Stream;
  *
  * <pre>
  * mirach-dir.json    who it is; missing until the node is initialised
+ * secured            empty; says that the node must not serve without its state-dir
  * lock
  * raft/              logs
  * store/             RocksDB
@@ -32,6 +33,7 @@ import java.util.stream.Stream;
 public final class NodeDir implements AutoCloseable {
     private static final String IDENTITY_FILE = "mirach-dir.json";
     private static final String LOCK_FILE = "lock";
+    private static final String SECURED_FILE = "secured";
 
     private final Path path;
     private final FileChannel lock;
@@ -194,6 +196,17 @@ public final class NodeDir implements AutoCloseable {
             identity = Optional.of(given);
         } catch (IOException e) {
             throw unusable(path, e);
+        }
+    }
+
+    boolean isSecured() {
+        return Files.exists(path.resolve(SECURED_FILE));
+    }
+
+    /** Durably. A dir without an identity is left as it is: a disk may yet be mounted there. */
+    synchronized void markSecured() throws IOException {
+        if (identity.isPresent() && !isSecured()) {
+            writeDurably(SECURED_FILE, new byte[0]);
         }
     }
 

@@ -37,10 +37,12 @@ final class NodeIdentity implements AutoCloseable {
 
     private final NodeConfig config;
     private final List<NodeDir> dirs;
+    private volatile boolean secured;
 
     private NodeIdentity(NodeConfig config, List<NodeDir> dirs) {
         this.config = config;
         this.dirs = dirs;
+        this.secured = dirs.stream().anyMatch(NodeDir::isSecured);
     }
 
     private static String version() {
@@ -101,6 +103,34 @@ final class NodeIdentity implements AutoCloseable {
         return dir.identity().orElseThrow().clusterId();
     }
 
+    /** That of its data dirs; empty if none belongs to any. */
+    Optional<UUID> clusterId() {
+        return dirs.stream()
+                .flatMap(dir -> dir.identity().stream())
+                .map(DirIdentity::clusterId)
+                .findFirst();
+    }
+
+    /** Whether it has been in a secured cluster. Then losing its state-dir must not open it. */
+    boolean isSecured() {
+        return secured;
+    }
+
+    /** Blocks. */
+    void markSecured() {
+        secured = true;
+        for (NodeDir dir : dirs) {
+            try {
+                dir.markSecured();
+            } catch (IOException e) {
+                LOG.error(
+                        "Data dir {} cannot note that its cluster is secured: {}",
+                        dir.path(),
+                        e.toString());
+            }
+        }
+    }
+
     List<NodeDir> dirs() {
         return dirs;
     }
@@ -147,6 +177,9 @@ final class NodeIdentity implements AutoCloseable {
             }
         }
         raise(level);
+        if (secured) {
+            markSecured();
+        }
     }
 
     /** The level that all data dirs ask of a release. They belong to a cluster. */
@@ -216,10 +249,7 @@ final class NodeIdentity implements AutoCloseable {
                 config.name(),
                 VERSION,
                 membership().isPresent(),
-                dirs.stream()
-                        .flatMap(dir -> dir.identity().stream())
-                        .map(DirIdentity::clusterId)
-                        .findFirst(),
+                clusterId(),
                 config.nativeAddress().toString(),
                 config.httpAddress().toString(),
                 config.zone(),

@@ -10,6 +10,7 @@ import io.mirach.raft.RaftHost;
 import io.mirach.server.admin.AdminServer;
 import io.mirach.server.admin.NodeControl;
 import io.mirach.server.metadata.NodeCommand;
+import io.mirach.server.metadata.TrustCommand;
 import io.mirach.server.telemetry.NodeMetrics;
 import java.io.IOException;
 import java.util.Optional;
@@ -29,6 +30,7 @@ public final class NodeProcess implements AutoCloseable, NodeControl {
     private final NodeMetrics metrics = new NodeMetrics();
     private volatile Optional<ClusterMember> member = Optional.empty();
     private Optional<AdminServer> admin = Optional.empty();
+    private NodeSecurity security;
     private boolean closed;
 
     private NodeProcess(
@@ -52,15 +54,35 @@ public final class NodeProcess implements AutoCloseable, NodeControl {
     }
 
     private synchronized void open() throws IOException {
-        if (identity.membership().isPresent()) {
-            member = Optional.of(ClusterMember.start(config, identity, metrics, failureListener));
+        security = NodeSecurity.open(config, identity);
+        if (identity.membership().isPresent() && security.awaitsJoin()) {
+            LOG.error(
+                    "The state-dir is empty, so this node takes no part in its cluster. Restore the folder, or get a code by 'mirach node invite {} --replace'",
+                    config.name());
+        } else if (identity.membership().isPresent()) {
+            member =
+                    Optional.of(
+                            ClusterMember.start(
+                                    config, identity, security, metrics, failureListener));
         }
         admin =
                 Optional.of(
                         AdminServer.start(
-                                config.httpAddress(),
+                                new AdminServer.Listening(
+                                        config.httpAddress(),
+                                        config.security().adminSocket(),
+                                        security.authenticator()),
                                 this,
-                                new ClusterInit(this, identity.firstDir(), new Membership()),
+                                new NodeFormation(
+                                        config,
+                                        identity,
+                                        security,
+                                        new ClusterInit(
+                                                this,
+                                                identity.firstDir(),
+                                                new Membership(),
+                                                security.credentials()),
+                                        this::takePart),
                                 () -> member.map(ClusterMember::admin),
                                 metrics));
         LOG.info(
@@ -96,19 +118,33 @@ public final class NodeProcess implements AutoCloseable, NodeControl {
 
     @Override
     public synchronized NodeView initialise(NodeInitRequest request) {
+        requireRunning();
+        identity.initialise(request);
+        takePart();
+        if (member.get().topology().version() == 0) {
+            member.get().createMetaReplica();
+        }
+        return identity.view();
+    }
+
+    private void requireRunning() {
         if (closed) {
             throw new MirachException(ErrorCode.SHUTTING_DOWN, "this node is stopping");
         }
-        identity.initialise(request);
+    }
+
+    private synchronized void takePart() {
+        requireRunning();
         try {
             if (member.isEmpty()) {
                 member =
                         Optional.of(
-                                ClusterMember.start(config, identity, metrics, failureListener));
+                                ClusterMember.start(
+                                        config, identity, security, metrics, failureListener));
                 LOG.info(
                         "node {} belongs to cluster {} from now on",
                         config.name(),
-                        request.clusterId());
+                        identity.clusterId().orElseThrow());
             }
         } catch (IOException e) {
             throw new MirachException(
@@ -117,10 +153,6 @@ public final class NodeProcess implements AutoCloseable, NodeControl {
                             e)
                     .withRemedy("correct its configuration, start it again, and repeat the init");
         }
-        if (member.get().topology().version() == 0) {
-            member.get().createMetaReplica();
-        }
-        return identity.view();
     }
 
     /** What {@link ClusterInit} needs of this node. */
@@ -133,6 +165,11 @@ public final class NodeProcess implements AutoCloseable, NodeControl {
         @Override
         public void log(NodeCommand.FormCluster form) {
             member.orElseThrow().form(form);
+        }
+
+        @Override
+        public void log(TrustCommand.Secure first) {
+            member.orElseThrow().secure(first);
         }
 
         @Override

@@ -100,7 +100,8 @@ final class ReplicaServices {
                                 failureListener,
                                 backfills,
                                 digests,
-                                metrics::stages),
+                                metrics::stages,
+                                links.security().peers(links.map()::topology)),
                         chunks,
                         reaper,
                         threads.node);

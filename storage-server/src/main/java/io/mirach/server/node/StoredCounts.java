@@ -75,7 +75,7 @@ final class StoredCounts {
     Map<Opcode, RequestHandler> handlers() {
         return Map.of(
                 Opcode.STORED_BYTES,
-                body -> answer(JsonBody.decode(body, StoredBytes.Query.class)));
+                (caller, body) -> answer(JsonBody.decode(body, StoredBytes.Query.class)));
     }
 
     private CompletableFuture<ByteBuf> answer(StoredBytes.Query query) {

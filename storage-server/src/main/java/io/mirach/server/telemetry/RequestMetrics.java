@@ -64,11 +64,11 @@ public final class RequestMetrics {
     /** The same handler, measured. */
     public RequestHandler measured(Opcode opcode, RequestHandler handler) {
         Measured measured = new Measured(opcode);
-        return body -> {
+        return (caller, body) -> {
             long begun = System.nanoTime();
             CompletableFuture<ByteBuf> answer;
             try {
-                answer = handler.handle(body);
+                answer = handler.handle(caller, body);
             } catch (RuntimeException e) {
                 measured.count(outcome(e), System.nanoTime() - begun);
                 throw e;

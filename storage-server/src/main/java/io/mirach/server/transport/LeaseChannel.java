@@ -97,7 +97,7 @@ public final class LeaseChannel implements ReadLease.Channel {
             Function<UUID, Optional<ReadLease>> leaseOfDataDir,
             Predicate<UUID> roomIsLow,
             ByteBufAllocator allocator) {
-        return body -> {
+        return (caller, body) -> {
             LeaseClaims message = LeaseClaimsCodec.decodeClaims(body);
             List<ReadLease.Claim> claims =
                     message.claims().stream()

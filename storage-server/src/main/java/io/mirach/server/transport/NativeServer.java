@@ -5,6 +5,8 @@ import io.mirach.client.transport.EventLoops;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.protocol.FrameDecoder;
 import io.mirach.protocol.Opcode;
+import io.mirach.tls.Authenticator;
+import io.mirach.tls.Strangers;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
@@ -52,11 +54,12 @@ public final class NativeServer implements AutoCloseable {
             EventLoops loops,
             Map<Opcode, RequestHandler> handlers,
             String self,
-            Supplier<Optional<UUID>> clusterId)
+            Supplier<Optional<UUID>> clusterId,
+            Authenticator authenticator)
             throws IOException {
         ChannelGroup connections =
                 new DefaultChannelGroup("native", GlobalEventExecutor.INSTANCE, true);
-        RequestRoutes routes = new RequestRoutes(handlers, self, clusterId);
+        RequestRoutes routes = new RequestRoutes(handlers, self, clusterId, authenticator);
         RequestMemory memory = new RequestMemory(config.maxBytesInAll());
         ServerBootstrap bootstrap =
                 new ServerBootstrap()
@@ -88,19 +91,24 @@ public final class NativeServer implements AutoCloseable {
             RequestRoutes routes,
             RequestMemory memory,
             ChannelGroup connections) {
-        if (connections.size() >= config.maxConnections()) {
+        // Strangers have a bound of their own, and take no other caller's place.
+        int most =
+                config.maxConnections()
+                        + (routes.authenticator().isClosed() ? Strangers.MAX_CONNECTIONS : 0);
+        if (connections.size() >= most) {
             LOG.warn(
                     "refused a connection from {}: {} are open already",
                     channel.remoteAddress(),
-                    config.maxConnections());
+                    most);
             channel.close();
             return;
         }
         connections.add(channel);
         ClusterSocket.setUp(channel);
+        FrameDecoder frames = new FrameDecoder();
         channel.pipeline()
-                .addLast(new FrameDecoder())
-                .addLast(new ServerConnection(channel, config, routes, memory));
+                .addLast(frames)
+                .addLast(new ServerConnection(channel, frames, config, routes, memory));
     }
 
     /** Where it listens, with the port that was taken. */

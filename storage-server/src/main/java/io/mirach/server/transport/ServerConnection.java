@@ -1,16 +1,20 @@
 package io.mirach.server.transport;
 
 import io.mirach.client.transport.WriteBatch;
+import io.mirach.model.trust.Caller;
 import io.mirach.protocol.BrokenFrame;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.ErrorReplyCodec;
 import io.mirach.protocol.Frame;
+import io.mirach.protocol.FrameDecoder;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.Hello;
 import io.mirach.protocol.data.ReadRequestCodec;
+import io.mirach.tls.Token;
+import io.mirach.tls.Visitor;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -26,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * The server's side of one connection: gives requests to their handlers, writes replies in the
@@ -35,12 +40,15 @@ import org.slf4j.LoggerFactory;
  */
 final class ServerConnection extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = LoggerFactory.getLogger(ServerConnection.class);
+    private static final int MAX_HELLO_BYTES = 4096;
 
     /** An answer on its way out; {@code chargedBytes} were charged when its request was read. */
     private record Reply(
             int opcode, long requestId, long chargedBytes, ErrorCode error, ByteBuf body) {}
 
     private final Channel channel;
+    private final FrameDecoder frames;
+    private final Visitor visitor;
     private final NativeServerConfig config;
     private final RequestRoutes routes;
     private final RequestMemory memory;
@@ -61,10 +69,16 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
 
     ServerConnection(
             Channel channel,
+            FrameDecoder frames,
             NativeServerConfig config,
             RequestRoutes routes,
             RequestMemory memory) {
         this.channel = channel;
+        this.frames = frames;
+        this.visitor = routes.authenticator().accept(channel);
+        if (routes.authenticator().isClosed()) {
+            frames.limit(MAX_HELLO_BYTES);
+        }
         this.config = config;
         this.routes = routes;
         this.memory = memory;
@@ -148,9 +162,16 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
                             "this node does not serve opcode " + frame.opcode()));
             return;
         }
+        Caller caller = visitor.caller();
+        Optional<MirachException> refusal = routes.refusal(caller, frame.opcode());
+        if (refusal.isPresent()) {
+            frame.body().release();
+            refuse(frame, charge, refusal.get());
+            return;
+        }
         CompletableFuture<ByteBuf> answer;
         try {
-            answer = handler.get().handle(frame.body());
+            answer = handler.get().handle(caller, frame.body());
         } catch (RuntimeException e) {
             refuse(frame, charge, e);
             return;
@@ -180,11 +201,24 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
     }
 
     private void hello(Frame frame, long charge) {
+        if (greeted || JsonBody.isCompressed(frame.body())) {
+            frame.body().release();
+            refuseAndClose(
+                    frame,
+                    charge,
+                    new MirachException(ErrorCode.MALFORMED, "HELLO is short, and comes once"));
+            return;
+        }
         Hello theirs;
         try {
             theirs = JsonBody.decode(frame.body(), Hello.class);
         } catch (MirachException e) {
             refuseAndClose(frame, charge, e);
+            return;
+        }
+        Optional<MirachException> refusal = refusalOf(theirs);
+        if (refusal.isPresent()) {
+            refuseAndClose(frame, charge, refusal.get());
             return;
         }
         Hello ours = routes.hello();
@@ -216,8 +250,30 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
             return;
         }
         greeted = true;
+        frames.limit(Frame.MAX_BODY_BYTES);
         peer = theirs.from();
         reply(frame, charge, JsonBody.encode(ours, channel.alloc()));
+    }
+
+    private Optional<MirachException> refusalOf(Hello theirs) {
+        Optional<Token> token = theirs.token().flatMap(Token::parse);
+        // In this order: the trust may come between the two.
+        boolean lags =
+                token.filter(
+                                told ->
+                                        told.trustVersion()
+                                                > routes.authenticator().keyring().trustVersion())
+                        .isPresent();
+        Caller caller = visitor.greets(token);
+        if (caller.may(Opcode.HELLO.permission())) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                lags
+                        ? new MirachException(
+                                ErrorCode.NOT_READY, "this node does not know this token yet")
+                        : routes.authenticator()
+                                .refusal(caller, Opcode.HELLO.permission(), Opcode.HELLO.name()));
     }
 
     // --- any thread ---
@@ -356,12 +412,14 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
             ctx.fireUserEventTriggered(event);
             return;
         }
-        LOG.warn(
-                "closing {} {}: {} {}",
-                channel.remoteAddress(),
-                peer,
-                broken.code(),
-                broken.detail());
+        // Strangers must not fill the log.
+        LOG.atLevel(greeted ? Level.WARN : Level.DEBUG)
+                .log(
+                        "closing {} {}: {} {}",
+                        channel.remoteAddress(),
+                        peer,
+                        broken.code(),
+                        broken.detail());
         if (closing || broken.requestId().isEmpty()) {
             channel.close();
             return;

@@ -10,12 +10,19 @@ import io.mirach.admin.ClusterView;
 import io.mirach.admin.InitRequest;
 import io.mirach.admin.NodeInitRequest;
 import io.mirach.admin.NodeView;
+import io.mirach.admin.access.EnterRequest;
+import io.mirach.admin.access.FoundRequest;
+import io.mirach.admin.access.FoundingView;
+import io.mirach.admin.access.JoinRequest;
+import io.mirach.admin.access.JoinView;
+import io.mirach.admin.access.NodeJoinRequest;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
 import io.mirach.raft.LoopbackPorts;
 import io.mirach.server.telemetry.NodeMetrics;
+import io.mirach.tls.Authenticator;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -76,6 +83,33 @@ class AdminServerTest {
                 .withRemedy("name more");
     }
 
+    private final class FakeFormation implements ClusterFormation {
+        @Override
+        public ClusterView form(InitRequest request) {
+            return refuse(request);
+        }
+
+        @Override
+        public FoundingView found(FoundRequest request) {
+            throw new AssertionError("not without the admin socket");
+        }
+
+        @Override
+        public FoundingView join(NodeJoinRequest request) {
+            throw new AssertionError("not without the admin socket");
+        }
+
+        @Override
+        public Optional<JoinView> redeem(JoinRequest request) {
+            return Optional.empty();
+        }
+
+        @Override
+        public Optional<FoundingView> enter(String node, EnterRequest request) {
+            return Optional.empty();
+        }
+    }
+
     private AdminServer server;
     private String base;
 
@@ -85,9 +119,12 @@ class AdminServerTest {
         base = "http://127.0.0.1:" + port;
         server =
                 AdminServer.start(
-                        new NodeAddress("127.0.0.1", port),
+                        new AdminServer.Listening(
+                                new NodeAddress("127.0.0.1", port),
+                                Optional.empty(),
+                                Authenticator.open()),
                         new FakeNode(),
-                        this::refuse,
+                        new FakeFormation(),
                         Optional::empty,
                         new NodeMetrics());
     }

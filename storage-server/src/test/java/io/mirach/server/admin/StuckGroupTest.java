@@ -91,39 +91,47 @@ class StuckGroupTest {
         Clock clock = Clock.systemUTC();
         ClusterAdmin cluster =
                 new ClusterAdmin(
-                        map,
-                        meta,
-                        observations,
-                        terms,
-                        new ClusterService(
-                                MetaFixtures.node(1), map, meta, observations, terms, clock),
-                        new StoredBytesSurvey(connections::request, observations),
-                        new ChangedBlocks(routing),
-                        verification,
-                        new Scrubs(
-                                verification::scrub,
+                        new ClusterAdmin.Parts(
+                                map,
+                                meta,
                                 observations,
-                                meta::propose,
-                                Duration.ZERO,
-                                () -> nanos),
-                        new Outlook() {
-                            @Override
-                            public ClusterSight sight(ClusterImage image) {
-                                return StuckGroupTest.this.sight();
-                            }
+                                terms,
+                                new ClusterService(
+                                        MetaFixtures.node(1),
+                                        map,
+                                        meta,
+                                        observations,
+                                        terms,
+                                        clock),
+                                new StoredBytesSurvey(connections::request, observations),
+                                new ChangedBlocks(routing),
+                                verification,
+                                new Scrubs(
+                                        verification::scrub,
+                                        observations,
+                                        meta::propose,
+                                        Duration.ZERO,
+                                        () -> nanos),
+                                new Outlook() {
+                                    @Override
+                                    public ClusterSight sight(ClusterImage image) {
+                                        return StuckGroupTest.this.sight();
+                                    }
 
-                            @Override
-                            public long replaceAfterMs() {
-                                return 1;
-                            }
+                                    @Override
+                                    public long replaceAfterMs() {
+                                        return 1;
+                                    }
 
-                            @Override
-                            public long trashKeepMs() {
-                                return 0;
-                            }
-                        },
-                        Optional::empty,
-                        clock);
+                                    @Override
+                                    public long trashKeepMs() {
+                                        return 0;
+                                    }
+                                },
+                                Optional::empty,
+                                connections,
+                                false,
+                                clock));
         admin = cluster.recoveryAdmin();
         nanos += Duration.ofMinutes(1).toNanos();
     }

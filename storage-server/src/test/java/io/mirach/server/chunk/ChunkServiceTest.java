@@ -20,6 +20,7 @@ import io.mirach.model.Epoch;
 import io.mirach.model.LayerId;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.VolumeId;
+import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
@@ -119,7 +120,11 @@ class ChunkServiceTest {
     void malformedBodiesAreRefused() {
         for (Opcode opcode : service.handlers(VolumeTimes.NONE).keySet()) {
             ByteBuf body = Unpooled.buffer().writeByte(1).writeByte(7);
-            assertThat(failure(service.handlers(VolumeTimes.NONE).get(opcode).handle(body)))
+            assertThat(
+                            failure(
+                                    service.handlers(VolumeTimes.NONE)
+                                            .get(opcode)
+                                            .handle(Caller.anyone(""), body)))
                     .isEqualTo(ErrorCode.MALFORMED);
             assertThat(body.refCnt()).isZero();
         }
@@ -329,7 +334,11 @@ class ChunkServiceTest {
     }
 
     private byte[] handle(Opcode opcode, ByteBuf body) {
-        ByteBuf reply = await(service.handlers(VolumeTimes.NONE).get(opcode).handle(body));
+        ByteBuf reply =
+                await(
+                        service.handlers(VolumeTimes.NONE)
+                                .get(opcode)
+                                .handle(Caller.anyone(""), body));
         byte[] bytes = ByteBufUtil.getBytes(reply);
         reply.release();
         return bytes;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Gateway;
+import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.cluster.GetMap;
@@ -70,7 +71,7 @@ class ClusterMapTest {
 
     @Test
     void theMapBeforeTheClusterIsFormedIsNotGivenOut() throws Exception {
-        MapUpdate update = get(map.poll(GetMap.poll(0, 0)));
+        MapUpdate update = get(map.poll(Caller.anyone(""), GetMap.poll(0, 0)));
         assertThat(update.image()).isEmpty();
         assertThat(update.delta()).isEmpty();
     }
@@ -78,7 +79,7 @@ class ClusterMapTest {
     @Test
     void aPollIsAnsweredWhenTheMapChanges() throws Exception {
         map.publish(images.get(0));
-        CompletableFuture<MapUpdate> waiting = map.poll(GetMap.poll(1, 10_000));
+        CompletableFuture<MapUpdate> waiting = map.poll(Caller.anyone(""), GetMap.poll(1, 10_000));
         assertThat(waiting).isNotDone();
         map.publish(images.get(1));
         MapUpdate update = get(waiting);
@@ -88,7 +89,7 @@ class ClusterMapTest {
     @Test
     void aPollWithoutNewsEndsAfterItsWait() throws Exception {
         map.publish(images.get(0));
-        MapUpdate update = get(map.poll(GetMap.poll(1, 20)));
+        MapUpdate update = get(map.poll(Caller.anyone(""), GetMap.poll(1, 20)));
         assertThat(update.version()).isEqualTo(1);
         assertThat(update.image()).isEmpty();
         assertThat(update.delta()).isEmpty();
@@ -99,14 +100,15 @@ class ClusterMapTest {
         images.forEach(map::publish);
         ClusterImage last = images.get(99);
         for (int known = 60; known < 99; known++) {
-            MapUpdate update = get(map.poll(GetMap.poll(known + 1, 0)));
+            MapUpdate update = get(map.poll(Caller.anyone(""), GetMap.poll(known + 1, 0)));
             assertThat(update.delta().orElseThrow().applyTo(images.get(known))).isEqualTo(last);
         }
-        assertThat(get(map.poll(GetMap.poll(0, 0))).image()).contains(last);
+        assertThat(get(map.poll(Caller.anyone(""), GetMap.poll(0, 0))).image()).contains(last);
         for (int more = 1; more <= MapFeed.IMAGES_KEPT; more++) {
             map.publish(last.at(last.version() + more));
         }
-        assertThat(get(map.poll(GetMap.poll(3, 0))).image()).contains(map.image());
+        assertThat(get(map.poll(Caller.anyone(""), GetMap.poll(3, 0))).image())
+                .contains(map.image());
     }
 
     @Test

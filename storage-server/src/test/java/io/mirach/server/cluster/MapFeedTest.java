@@ -9,6 +9,7 @@ import io.mirach.model.LayerId;
 import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.VolumeId;
+import io.mirach.model.trust.Caller;
 import io.mirach.protocol.Frame;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.JsonBody;
@@ -68,6 +69,7 @@ class MapFeedTest {
         beforeEachRequest.run();
         CompletableFuture<MapUpdate> answer = new CompletableFuture<>();
         feed.poll(
+                Caller.anyone(""),
                 oldRelease
                         ? GetMap.poll(request.knownVersion(), request.waitMs())
                         : JsonBody.decode(sent(request), GetMap.class),

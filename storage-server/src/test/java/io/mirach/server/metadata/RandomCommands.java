@@ -10,6 +10,7 @@ import io.mirach.model.LayerId;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Slot;
 import io.mirach.model.VolumeId;
+import io.mirach.protocol.Json;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
@@ -106,7 +107,7 @@ final class RandomCommands {
             return JSON.textNode(new UUID(random.nextInt(4), random.nextInt(4)).toString());
         } else if (type.isEnum()) {
             Object[] all = type.getEnumConstants();
-            return JSON.textNode(((Enum<?>) all[random.nextInt(all.length)]).name());
+            return Json.mapper().valueToTree(all[random.nextInt(all.length)]);
         } else if (List.of(VolumeId.class, LayerId.class, Epoch.class, PlacementGroupId.class)
                 .contains(type)) {
             return JSON.numberNode(1 + random.nextInt(4));

@@ -19,6 +19,7 @@ import io.mirach.model.Replica;
 import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.StorageNode;
 import io.mirach.model.VolumeId;
+import io.mirach.model.trust.Caller;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.AttachRequest;
@@ -165,7 +166,7 @@ class ClusterAtRestTest {
         void hear(Opcode opcode, Object message) {
             service.handlers()
                     .get(opcode)
-                    .handle(JsonBody.encode(message, ByteBufAllocator.DEFAULT))
+                    .handle(Caller.anyone(""), JsonBody.encode(message, ByteBufAllocator.DEFAULT))
                     .join()
                     .release();
         }
@@ -330,6 +331,7 @@ class ClusterAtRestTest {
                         .handlers()
                         .get(Opcode.ATTACH)
                         .handle(
+                                Caller.anyone(""),
                                 JsonBody.encode(
                                         new AttachRequest(
                                                 "vm1",

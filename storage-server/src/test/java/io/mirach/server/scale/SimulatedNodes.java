@@ -34,6 +34,7 @@ import io.mirach.server.store.space.Room;
 import io.mirach.server.transport.NativeServer;
 import io.mirach.server.transport.NativeServerConfig;
 import io.mirach.server.transport.RequestHandler;
+import io.mirach.tls.Authenticator;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
@@ -75,13 +76,13 @@ final class SimulatedNodes implements AutoCloseable {
         Map<Opcode, RequestHandler> handlers =
                 Map.of(
                         Opcode.GROUP_ORDER,
-                        body -> {
+                        (caller, body) -> {
                             body.release();
                             orders.incrementAndGet();
                             return CompletableFuture.completedFuture(Unpooled.EMPTY_BUFFER);
                         },
                         Opcode.STORED_BYTES,
-                        body -> {
+                        (caller, body) -> {
                             StoredBytes.Query query =
                                     JsonBody.decode(body, StoredBytes.Query.class);
                             return CompletableFuture.completedFuture(
@@ -104,7 +105,8 @@ final class SimulatedNodes implements AutoCloseable {
                             loops,
                             handlers,
                             name,
-                            () -> clusterId);
+                            () -> clusterId,
+                            Authenticator.open());
             servers.add(server);
             String address = server.address().toString();
             nodes.add(

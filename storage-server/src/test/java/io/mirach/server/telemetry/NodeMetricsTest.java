@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mirach.metrics.Metrics;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
@@ -59,8 +60,8 @@ class NodeMetricsTest {
     @Test
     void requestsAreCountedByOutcomeAndTimed() {
         CompletableFuture<ByteBuf> later = new CompletableFuture<>();
-        RequestHandler read = metrics.requests().measured(Opcode.READ, body -> later);
-        CompletableFuture<ByteBuf> answer = read.handle(Unpooled.EMPTY_BUFFER);
+        RequestHandler read = metrics.requests().measured(Opcode.READ, (caller, body) -> later);
+        CompletableFuture<ByteBuf> answer = read.handle(Caller.anyone(""), Unpooled.EMPTY_BUFFER);
         assertThat(text()).doesNotContain("opcode=\"READ\"");
         later.complete(Unpooled.EMPTY_BUFFER);
         assertThat(answer).isCompleted();
@@ -69,19 +70,19 @@ class NodeMetricsTest {
                 metrics.requests()
                         .measured(
                                 Opcode.WRITE,
-                                body ->
+                                (caller, body) ->
                                         CompletableFuture.failedFuture(
                                                 new MirachException(ErrorCode.FENCED, "no")));
-        write.handle(Unpooled.EMPTY_BUFFER);
-        write.handle(Unpooled.EMPTY_BUFFER);
+        write.handle(Caller.anyone(""), Unpooled.EMPTY_BUFFER);
+        write.handle(Caller.anyone(""), Unpooled.EMPTY_BUFFER);
         RequestHandler defect =
                 metrics.requests()
                         .measured(
                                 Opcode.PING,
-                                body -> {
+                                (caller, body) -> {
                                     throw new IllegalStateException("a defect");
                                 });
-        assertThatThrownBy(() -> defect.handle(Unpooled.EMPTY_BUFFER))
+        assertThatThrownBy(() -> defect.handle(Caller.anyone(""), Unpooled.EMPTY_BUFFER))
                 .isInstanceOf(IllegalStateException.class);
 
         assertThat(text())

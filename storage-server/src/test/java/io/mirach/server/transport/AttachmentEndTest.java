@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.mirach.model.Attachment;
+import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Opcode;
 import io.netty.buffer.ByteBuf;
@@ -27,7 +28,7 @@ class AttachmentEndTest extends ClientOnFakeCluster {
                         body.release();
                         return new CompletableFuture<>();
                     }
-                    return real.handle(body);
+                    return real.handle(Caller.anyone(""), body);
                 };
         CompletableFuture<ByteBuf> stuck = volume.read(0, 4096);
         cluster.admit(Attachment.Mode.READ_WRITE, "other");
@@ -73,10 +74,13 @@ class AttachmentEndTest extends ClientOnFakeCluster {
                         seen.add(opcode);
                     }
                     if (opcode != Opcode.WRITE) {
-                        return real.handle(body);
+                        return real.handle(Caller.anyone(""), body);
                     }
                     CompletableFuture<ByteBuf> reply = new CompletableFuture<>();
-                    held.add(() -> real.handle(body).whenComplete((ok, e) -> reply.complete(ok)));
+                    held.add(
+                            () ->
+                                    real.handle(Caller.anyone(""), body)
+                                            .whenComplete((ok, e) -> reply.complete(ok)));
                     return reply;
                 };
         CompletableFuture<Void> write = volume.write(0, random(new Random(1), 4096));

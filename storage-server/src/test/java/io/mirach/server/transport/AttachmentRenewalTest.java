@@ -9,6 +9,7 @@ import io.mirach.client.AttachedVolume;
 import io.mirach.client.MirachClient;
 import io.mirach.client.MirachClients;
 import io.mirach.model.Attachment;
+import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
@@ -84,7 +85,7 @@ class AttachmentRenewalTest {
         cluster.fault =
                 (node, opcode, body, real) -> {
                     if (opcode != Opcode.RENEW_ATTACHMENTS || refused.get() >= 4) {
-                        return real.handle(body);
+                        return real.handle(Caller.anyone(""), body);
                     }
                     refused.incrementAndGet();
                     body.release();

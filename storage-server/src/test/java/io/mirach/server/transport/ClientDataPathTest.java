@@ -11,6 +11,7 @@ import io.mirach.client.MirachClientConfig;
 import io.mirach.client.MirachClients;
 import io.mirach.model.Attachment;
 import io.mirach.model.BlockRange;
+import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
@@ -213,7 +214,7 @@ class ClientDataPathTest {
                             .schedule(
                                     () -> {
                                         inFlight.decrementAndGet();
-                                        real.handle(body)
+                                        real.handle(Caller.anyone(""), body)
                                                 .whenComplete(
                                                         (ok, e) -> {
                                                             if (e != null) {
@@ -271,7 +272,7 @@ class ClientDataPathTest {
         cluster.fault =
                 (node, opcode, body, real) -> {
                     if (opcode != Opcode.WRITE) {
-                        return real.handle(body);
+                        return real.handle(Caller.anyone(""), body);
                     }
                     body.release();
                     CompletableFuture<ByteBuf> reply = new CompletableFuture<>();
@@ -333,7 +334,7 @@ class ClientDataPathTest {
                             return reply;
                         }
                     }
-                    return real.handle(body);
+                    return real.handle(Caller.anyone(""), body);
                 };
         List<CompletableFuture<Void>> writes = new ArrayList<>();
         for (int i = 0; i < 5000; i++) {
@@ -344,7 +345,7 @@ class ClientDataPathTest {
         assertThat(writes.get(0)).isNotDone();
         assertThat(writes.get(4999)).isNotDone();
         reals.get(0)
-                .handle(heldBodies.get(0))
+                .handle(Caller.anyone(""), heldBodies.get(0))
                 .whenComplete((ok, failure) -> held.get(0).complete(ok));
         CompletableFuture.allOf(writes.toArray(new CompletableFuture<?>[0])).join();
         assertThat(cluster.blocks.effects()).isEqualTo(5000);
@@ -358,14 +359,14 @@ class ClientDataPathTest {
         cluster.fault =
                 (node, opcode, body, real) -> {
                     if (opcode != Opcode.WRITE) {
-                        return real.handle(body);
+                        return real.handle(Caller.anyone(""), body);
                     }
                     bytes.addAndGet(body.readableBytes());
                     CompletableFuture<ByteBuf> reply = new CompletableFuture<>();
                     synchronized (releases) {
                         releases.add(
                                 () ->
-                                        real.handle(body)
+                                        real.handle(Caller.anyone(""), body)
                                                 .whenComplete((ok, e) -> reply.complete(ok)));
                     }
                     return reply;

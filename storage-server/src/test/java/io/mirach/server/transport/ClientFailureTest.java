@@ -15,6 +15,7 @@ import io.mirach.model.Attachment;
 import io.mirach.model.Gateway;
 import io.mirach.model.LayerId;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
@@ -54,7 +55,7 @@ class ClientFailureTest extends ClientOnFakeCluster {
         cluster.fault =
                 (node, opcode, body, real) -> {
                     asked.incrementAndGet();
-                    return real.handle(body);
+                    return real.handle(Caller.anyone(""), body);
                 };
         join(List.of(volume.write(0, random(new Random(0), 4096))));
         // The old leader, and the one it named.
@@ -88,7 +89,7 @@ class ClientFailureTest extends ClientOnFakeCluster {
                         return CompletableFuture.failedFuture(
                                 new MirachException(ErrorCode.NOT_READY, "not yet"));
                     }
-                    return real.handle(body);
+                    return real.handle(Caller.anyone(""), body);
                 };
         List<CompletableFuture<Void>> writes = new ArrayList<>();
         writes.add(volume.write(0, random(new Random(1), 4096)));
@@ -107,7 +108,7 @@ class ClientFailureTest extends ClientOnFakeCluster {
         Queue<CompletableFuture<ByteBuf>> lost = new ConcurrentLinkedQueue<>();
         cluster.fault =
                 (node, opcode, body, real) -> {
-                    CompletableFuture<ByteBuf> done = real.handle(body);
+                    CompletableFuture<ByteBuf> done = real.handle(Caller.anyone(""), body);
                     if (opcode != Opcode.WRITE || applied.incrementAndGet() <= 100) {
                         return done;
                     }
@@ -161,7 +162,7 @@ class ClientFailureTest extends ClientOnFakeCluster {
                         return CompletableFuture.failedFuture(
                                 new MirachException(ErrorCode.BACK_PRESSURED, "full"));
                     }
-                    return real.handle(body);
+                    return real.handle(Caller.anyone(""), body);
                 };
         join(List.of(volume.write(0, random(new Random(1), 4096))));
         // 5, 10, 20 .. 500 ms, each shortened by at most half.
@@ -179,7 +180,7 @@ class ClientFailureTest extends ClientOnFakeCluster {
                         return CompletableFuture.failedFuture(
                                 new MirachException(ErrorCode.NO_SPACE, "the disk is full"));
                     }
-                    return real.handle(body);
+                    return real.handle(Caller.anyone(""), body);
                 };
         assertFails(volume.write(0, random(new Random(1), 4096)), ErrorCode.NO_SPACE);
         List<CompletableFuture<Void>> writes = new ArrayList<>();
@@ -197,7 +198,7 @@ class ClientFailureTest extends ClientOnFakeCluster {
         cluster.fault =
                 (node, opcode, body, real) -> {
                     if (opcode != Opcode.WRITE) {
-                        return real.handle(body);
+                        return real.handle(Caller.anyone(""), body);
                     }
                     WriteRequest request = WriteRequestCodec.decode(body.copy());
                     request.data().release();
@@ -207,7 +208,7 @@ class ClientFailureTest extends ClientOnFakeCluster {
                         return CompletableFuture.failedFuture(
                                 new MirachException(ErrorCode.BACK_PRESSURED, "certainly not"));
                     }
-                    CompletableFuture<ByteBuf> reply = real.handle(body);
+                    CompletableFuture<ByteBuf> reply = real.handle(Caller.anyone(""), body);
                     return unsettled.size() > 2
                             ? reply
                             : reply.thenCompose(
@@ -231,7 +232,7 @@ class ClientFailureTest extends ClientOnFakeCluster {
         AtomicInteger damage = new AtomicInteger(1);
         cluster.fault =
                 (node, opcode, body, real) -> {
-                    CompletableFuture<ByteBuf> reply = real.handle(body);
+                    CompletableFuture<ByteBuf> reply = real.handle(Caller.anyone(""), body);
                     return opcode == Opcode.READ && damage.getAndDecrement() > 0
                             ? reply.thenApply(ClientFailureTest::flipLastByte)
                             : reply;
@@ -247,6 +248,7 @@ class ClientFailureTest extends ClientOnFakeCluster {
         cluster.fault =
                 (node, opcode, body, real) ->
                         real.handle(
+                                Caller.anyone(""),
                                 opcode == Opcode.WRITE && damage.getAndDecrement() > 0
                                         ? flipLastByte(body)
                                         : body);
@@ -269,7 +271,7 @@ class ClientFailureTest extends ClientOnFakeCluster {
         cluster.fault =
                 (node, opcode, body, real) -> {
                     if (opcode != Opcode.READ) {
-                        return real.handle(body);
+                        return real.handle(Caller.anyone(""), body);
                     }
                     body.release();
                     return CompletableFuture.completedFuture(
@@ -300,10 +302,13 @@ class ClientFailureTest extends ClientOnFakeCluster {
         cluster.fault =
                 (node, opcode, body, real) -> {
                     if (opcode != Opcode.WRITE || !late.isEmpty()) {
-                        return real.handle(body);
+                        return real.handle(Caller.anyone(""), body);
                     }
                     CompletableFuture<ByteBuf> reply = new CompletableFuture<>();
-                    late.add(() -> real.handle(body).whenComplete((ok, e) -> reply.complete(ok)));
+                    late.add(
+                            () ->
+                                    real.handle(Caller.anyone(""), body)
+                                            .whenComplete((ok, e) -> reply.complete(ok)));
                     return reply;
                 };
         ByteBuf old = random(new Random(1), 4096);

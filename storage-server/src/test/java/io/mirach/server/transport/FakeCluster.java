@@ -16,6 +16,7 @@ import io.mirach.model.StorageNode;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
+import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
@@ -36,6 +37,7 @@ import io.mirach.protocol.data.ReadRequestCodec;
 import io.mirach.protocol.data.WriteRequest;
 import io.mirach.protocol.data.WriteRequestCodec;
 import io.mirach.protocol.data.ZeroRequestCodec;
+import io.mirach.tls.Authenticator;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
@@ -74,7 +76,7 @@ final class FakeCluster implements AutoCloseable {
                 int node, Opcode opcode, ByteBuf body, RequestHandler real);
     }
 
-    static final Fault NONE = (node, opcode, body, real) -> real.handle(body);
+    static final Fault NONE = (node, opcode, body, real) -> real.handle(Caller.anyone(""), body);
 
     final EventLoops loops = EventLoops.start("fake-node", 2);
     final FakeBlocks blocks = new FakeBlocks();
@@ -146,15 +148,16 @@ final class FakeCluster implements AutoCloseable {
         Map<Opcode, RequestHandler> handlers = new HashMap<>();
         BiConsumer<Opcode, RequestHandler> serve =
                 (opcode, real) ->
-                        handlers.put(opcode, body -> fault.handle(node, opcode, body, real));
-        serve.accept(Opcode.GET_MAP, this::getMap);
-        serve.accept(Opcode.ATTACH, body -> onMeta(node, body, this::attach));
-        serve.accept(Opcode.DETACH, body -> onMeta(node, body, this::detach));
-        serve.accept(Opcode.RENEW_ATTACHMENTS, body -> onMeta(node, body, this::renew));
-        serve.accept(Opcode.REGISTER_GATEWAY, body -> onMeta(node, body, this::register));
+                        handlers.put(
+                                opcode, (caller, body) -> fault.handle(node, opcode, body, real));
+        serve.accept(Opcode.GET_MAP, (caller, body) -> getMap(body));
+        serve.accept(Opcode.ATTACH, (caller, body) -> onMeta(node, body, this::attach));
+        serve.accept(Opcode.DETACH, (caller, body) -> onMeta(node, body, this::detach));
+        serve.accept(Opcode.RENEW_ATTACHMENTS, (caller, body) -> onMeta(node, body, this::renew));
+        serve.accept(Opcode.REGISTER_GATEWAY, (caller, body) -> onMeta(node, body, this::register));
         serve.accept(
                 Opcode.WRITE,
-                body -> {
+                (caller, body) -> {
                     WriteRequest request = WriteRequestCodec.decode(body);
                     try {
                         return answer(
@@ -170,7 +173,7 @@ final class FakeCluster implements AutoCloseable {
                 });
         serve.accept(
                 Opcode.ZERO,
-                body -> {
+                (caller, body) -> {
                     var request = ZeroRequestCodec.decode(body);
                     return answer(
                             node,
@@ -182,7 +185,7 @@ final class FakeCluster implements AutoCloseable {
                 });
         serve.accept(
                 Opcode.READ,
-                body -> {
+                (caller, body) -> {
                     var request = ReadRequestCodec.decode(body);
                     return answer(
                             node,
@@ -193,7 +196,7 @@ final class FakeCluster implements AutoCloseable {
                 });
         serve.accept(
                 Opcode.BLOCK_STATUS,
-                body -> {
+                (caller, body) -> {
                     var request = BlockStatusRequestCodec.decode(body);
                     return answer(
                             node,
@@ -209,7 +212,8 @@ final class FakeCluster implements AutoCloseable {
                         loops,
                         handlers,
                         "node-" + node,
-                        () -> Optional.of(clusterId));
+                        () -> Optional.of(clusterId),
+                        Authenticator.open());
     }
 
     /** Closes its connections and its port, as its death would. */

@@ -15,6 +15,7 @@ import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.Hello;
 import io.mirach.raft.ReadLease;
+import io.mirach.tls.Authenticator;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -79,22 +80,22 @@ class NativeServerTest {
                 Map.of(
                         // Echoes.
                         Opcode.WRITE,
-                        CompletableFuture::completedFuture,
+                        (caller, body) -> CompletableFuture.completedFuture(body),
                         // Answers when the test says so.
                         Opcode.ZERO,
-                        body -> {
+                        (caller, body) -> {
                             handled.incrementAndGet();
                             CompletableFuture<ByteBuf> reply = new CompletableFuture<>();
                             held.add(reply);
                             return reply.whenComplete((ok, failure) -> body.release());
                         },
                         Opcode.READ,
-                        body -> {
+                        (caller, body) -> {
                             body.release();
                             throw new IllegalStateException("a fault of this node");
                         },
                         Opcode.BLOCK_STATUS,
-                        body -> {
+                        (caller, body) -> {
                             body.release();
                             UUID leader = new UUID(7, 7);
                             return CompletableFuture.failedFuture(
@@ -102,12 +103,18 @@ class NativeServerTest {
                                             MirachException.notLeader(Optional.of(leader))));
                         },
                         Opcode.HEARTBEAT,
-                        body -> {
+                        (caller, body) -> {
                             body.release();
                             return CompletableFuture.completedFuture(
                                     Unpooled.buffer().writeZero(Frame.MAX_BODY_BYTES + 1));
                         });
-        return NativeServer.start(config, loops, handlers, "node-1", () -> Optional.of(CLUSTER));
+        return NativeServer.start(
+                config,
+                loops,
+                handlers,
+                "node-1",
+                () -> Optional.of(CLUSTER),
+                Authenticator.open());
     }
 
     private NodeConnections connect(TransportConfig config, Optional<UUID> cluster) {
@@ -442,7 +449,7 @@ class NativeServerTest {
     }
 
     @Test
-    void leaseClaimsTravelAndOnlyHeldGroupsAreConfirmed() {
+    void leaseClaimsTravelAndOnlyHeldGroupsAreConfirmed() throws IOException {
         UUID mine = new UUID(5, 5);
         UUID other = new UUID(6, 6);
         UUID group = new UUID(9, 9);
@@ -461,17 +468,14 @@ class NativeServerTest {
                         dir -> dir.equals(mine) ? Optional.of(lease) : Optional.empty(),
                         mine::equals,
                         UnpooledByteBufAllocator.DEFAULT);
-        try {
-            server =
-                    NativeServer.start(
-                            NativeServerConfig.at(NodeAddress.parse("127.0.0.1:0")),
-                            loops,
-                            Map.of(Opcode.LEASE_CLAIMS, handler),
-                            "node-1",
-                            () -> Optional.of(CLUSTER));
-        } catch (IOException e) {
-            throw new AssertionError(e);
-        }
+        server =
+                NativeServer.start(
+                        NativeServerConfig.at(NodeAddress.parse("127.0.0.1:0")),
+                        loops,
+                        Map.of(Opcode.LEASE_CLAIMS, handler),
+                        "node-1",
+                        () -> Optional.of(CLUSTER),
+                        Authenticator.open());
         List<String> room = new CopyOnWriteArrayList<>();
         LeaseChannel channel =
                 new LeaseChannel(

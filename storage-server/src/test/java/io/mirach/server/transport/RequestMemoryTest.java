@@ -14,6 +14,7 @@ import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.Hello;
+import io.mirach.tls.Authenticator;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -75,9 +76,10 @@ class RequestMemoryTest {
                                         Opcode.WRITE,
                                         writes,
                                         Opcode.HEARTBEAT,
-                                        CompletableFuture::completedFuture),
+                                        (caller, body) -> CompletableFuture.completedFuture(body)),
                                 "node-1",
-                                Optional::empty));
+                                Optional::empty,
+                                Authenticator.open()));
     }
 
     private CompletableFuture<ByteBuf> hold(ByteBuf body) {
@@ -115,7 +117,7 @@ class RequestMemoryTest {
 
     @Test
     void whatTheNodeHasNoMemoryForIsRefusedAtOnce() throws Exception {
-        serve(8 * MIB, LONG, this::hold);
+        serve(8 * MIB, LONG, (caller, body) -> hold(body));
         NodeConnections greedy = peer();
         NodeConnections other = peer();
         List<CompletableFuture<ByteBuf>> admitted = new ArrayList<>();
@@ -161,7 +163,10 @@ class RequestMemoryTest {
 
     @Test
     void aPeerThatTakesNoReplyIsClosed() throws Exception {
-        serve(64 * MIB, Duration.ofMillis(300), CompletableFuture::completedFuture);
+        serve(
+                64 * MIB,
+                Duration.ofMillis(300),
+                (caller, body) -> CompletableFuture.completedFuture(body));
         NodeAddress address = server.orElseThrow().address();
         Channel deaf =
                 new Bootstrap()

@@ -12,6 +12,7 @@ import io.mirach.client.AttachedVolume;
 import io.mirach.client.MirachClient;
 import io.mirach.client.MirachClients;
 import io.mirach.model.Attachment;
+import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
@@ -68,7 +69,7 @@ class RequestTimeoutTest {
         cluster.fault =
                 (node, opcode, body, real) -> {
                     if (!DATA.contains(opcode)) {
-                        return real.handle(body);
+                        return real.handle(Caller.anyone(""), body);
                     }
                     body.release();
                     refusals.incrementAndGet();

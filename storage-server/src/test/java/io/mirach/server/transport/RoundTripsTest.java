@@ -7,6 +7,7 @@ import io.mirach.client.transport.NodeAddress;
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.client.transport.TransportConfig;
 import io.mirach.protocol.Opcode;
+import io.mirach.tls.Authenticator;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.time.Duration;
@@ -22,7 +23,7 @@ class RoundTripsTest {
     @Test
     void theNetworkIsTimedWhileTheNodeStillWorksOnARequest() throws Exception {
         RequestHandler neverAnswers =
-                body -> {
+                (caller, body) -> {
                     body.release();
                     return new CompletableFuture<>();
                 };
@@ -33,7 +34,8 @@ class RoundTripsTest {
                                 loops,
                                 Map.of(Opcode.ZERO, neverAnswers),
                                 "node-1",
-                                Optional::empty);
+                                Optional::empty,
+                                Authenticator.open());
                 NodeConnections connections =
                         new NodeConnections(
                                 loops, TransportConfig.DEFAULT, "test", Optional::empty)) {

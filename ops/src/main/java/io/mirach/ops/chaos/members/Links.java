@@ -1,5 +1,6 @@
 package io.mirach.ops.chaos.members;
 
+import io.mirach.raft.PeerConnections;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -8,17 +9,21 @@ import io.netty.util.ReferenceCountUtil;
 import java.net.InetSocketAddress;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
 
 /** The connections of one host with its peers, from its start to its kill. Thread-safe. */
-final class Links implements Consumer<Channel> {
+final class Links implements PeerConnections {
     private final Set<Channel> open = ConcurrentHashMap.newKeySet();
     private final Set<Integer> deafPorts = ConcurrentHashMap.newKeySet();
     private volatile boolean dead;
 
     /** Takes a connection before anything passes it. */
     @Override
-    public void accept(Channel channel) {
+    public void connected(Channel channel) {
+        accepted(channel);
+    }
+
+    @Override
+    public void accepted(Channel channel) {
         channel.pipeline().addFirst(new Loss(channel));
         open.add(channel);
         channel.closeFuture().addListener(closed -> open.remove(channel));

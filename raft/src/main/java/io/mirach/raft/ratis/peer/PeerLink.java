@@ -215,7 +215,7 @@ final class PeerLink {
         connected.addListener(
                 done -> {
                     if (done.isSuccess()) {
-                        settings.connectionSetup().accept(channel);
+                        settings.connections().connected(channel);
                         channel.writeAndFlush(
                                 PeerFrame.hello(channel.alloc(), settings.peerId(), peer),
                                 channel.voidPromise());

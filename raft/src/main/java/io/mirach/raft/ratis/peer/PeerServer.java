@@ -107,7 +107,7 @@ final class PeerServer {
                                     @Override
                                     protected void initChannel(Channel channel) {
                                         connections.add(channel);
-                                        settings.connectionSetup().accept(channel);
+                                        settings.connections().accepted(channel);
                                         channel.pipeline().addLast(new Connection());
                                     }
                                 });
@@ -204,6 +204,16 @@ final class PeerServer {
         private void greet(byte kind, long version, byte[] body) throws IOException {
             if (kind != PeerFrame.HELLO || body.length != PeerFrame.HELLO_BYTES) {
                 throw new ProtocolException("it is no peer");
+            }
+            if (!settings.connections().admits(channel, PeerFrame.peerId(body, 0))) {
+                channel.writeAndFlush(
+                                PeerFrame.text(
+                                        channel.alloc(),
+                                        PeerFrame.REFUSED,
+                                        0,
+                                        "this host does not trust that peer"))
+                        .addListener(ChannelFutureListener.CLOSE);
+                return;
             }
             UUID wanted = PeerFrame.peerId(body, 1);
             String refusal = null;
@@ -340,7 +350,7 @@ final class PeerServer {
 
         @Override
         public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-            if (cause instanceof ProtocolException) {
+            if (cause instanceof ProtocolException && peer != null) {
                 LOG.warn("Peer {} ({}) is cut off: {}", peer, ctx.channel(), cause.getMessage());
             } else if (cause instanceof IOException
                     || cause instanceof RejectedExecutionException) {

@@ -1,10 +1,9 @@
 package io.mirach.raft.ratis.peer;
 
+import io.mirach.raft.PeerConnections;
 import io.mirach.raft.RaftHostConfig;
-import io.netty.channel.Channel;
 import java.net.InetSocketAddress;
 import java.util.UUID;
-import java.util.function.Consumer;
 
 /**
  * Settings of one host's connections to its peers.
@@ -13,7 +12,7 @@ import java.util.function.Consumer;
  * @param address to listen on
  * @param maxMessageBytes the largest message that comes or goes
  * @param callTimeoutMillis how long a vote is waited for
- * @param connectionSetup see {@link RaftHostConfig}
+ * @param connections see {@link RaftHostConfig}
  */
 public record PeerSettings(
         UUID peerId,
@@ -21,4 +20,4 @@ public record PeerSettings(
         int maxMessageBytes,
         long callTimeoutMillis,
         VoteGuard guard,
-        Consumer<Channel> connectionSetup) {}
+        PeerConnections connections) {}

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.mirach.raft.LoopbackPorts;
+import io.mirach.raft.PeerConnections;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.io.DataInputStream;
@@ -98,7 +99,7 @@ class PeerRpcTest {
                                             @Override
                                             public void asks(UUID groupId) {}
                                         }),
-                                connection -> {}));
+                                PeerConnections.PLAIN));
         open.add(rpc);
         rpc.start();
         return rpc;

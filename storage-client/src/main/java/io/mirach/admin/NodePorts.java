@@ -1,0 +1,94 @@
+package io.mirach.admin;
+
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.HttpEndpoint;
+import io.mirach.protocol.MirachException;
+import io.mirach.tls.Credentials;
+import java.io.IOException;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+
+/** The HTTP addresses of nodes, and the credentials that are shown there. Thread-safe. */
+final class NodePorts implements Doors {
+    private final List<HttpEndpoint> endpoints;
+    private final Credentials credentials;
+    private final HttpClient http;
+
+    NodePorts(List<HttpEndpoint> endpoints, Credentials credentials) {
+        if (endpoints.isEmpty()) {
+            throw new IllegalArgumentException("no endpoint");
+        }
+        this.endpoints = List.copyOf(endpoints);
+        this.credentials = credentials;
+        this.http = credentials.newHttpClient().connectTimeout(AdminClient.CONNECT_TIMEOUT).build();
+    }
+
+    List<HttpEndpoint> endpoints() {
+        return endpoints;
+    }
+
+    Credentials credentials() {
+        return credentials;
+    }
+
+    @Override
+    public List<Door> all() {
+        return endpoints.stream().<Door>map(Port::new).toList();
+    }
+
+    @Override
+    public NodePorts ports() {
+        return this;
+    }
+
+    @Override
+    public String remedy() {
+        return "check that the nodes run and that --endpoint or MIRACH_ENDPOINT names their HTTP addresses";
+    }
+
+    private final class Port implements Door {
+        private final HttpEndpoint endpoint;
+
+        Port(HttpEndpoint endpoint) {
+            this.endpoint = endpoint;
+        }
+
+        @Override
+        public Answer send(AdminCall call, byte[] body, Duration timeout) throws IOException {
+            HttpRequest.Builder request =
+                    credentials
+                            .request(endpoint, call.path())
+                            .timeout(timeout)
+                            .header("Accept", "application/json");
+            if (body.length > 0) {
+                request.header("Content-Type", "application/json")
+                        .method(call.method(), HttpRequest.BodyPublishers.ofByteArray(body));
+            } else {
+                request.method(call.method(), HttpRequest.BodyPublishers.noBody());
+            }
+            try {
+                HttpResponse<String> response =
+                        http.send(
+                                request.build(),
+                                HttpResponse.BodyHandlers.ofString(StandardCharsets.UTF_8));
+                return new Answer(
+                        response.statusCode(),
+                        response.headers().firstValue("Link"),
+                        response.body());
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new MirachException(
+                        ErrorCode.UNKNOWN_OUTCOME, "interrupted while waiting", e);
+            }
+        }
+
+        @Override
+        public String toString() {
+            return endpoint.toString();
+        }
+    }
+}

@@ -1,0 +1,97 @@
+package io.mirach.admin.access;
+
+import io.mirach.admin.AdminCall;
+import io.mirach.admin.AdminCalls;
+import io.mirach.admin.AdminClient;
+import io.mirach.admin.Routes;
+import io.mirach.model.trust.AuditRecord;
+import io.mirach.tls.Credentials;
+import io.mirach.tls.JoinCode;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Speaks the API's part about access. It blocks and fails as its {@link AdminClient} does. */
+public final class AccessClient {
+    private final AdminCalls calls;
+
+    public AccessClient(AdminClient client) {
+        this.calls = client.calls();
+    }
+
+    /** To redeem a code, at the nodes that it names. */
+    public static AccessClient of(JoinCode code) {
+        return new AccessClient(new AdminClient(code.endpoints(), Credentials.ofCode(code)));
+    }
+
+    public FoundingView found(FoundRequest request) {
+        return calls.one(AdminCall.post(Routes.CLUSTER_FOUND, request), FoundingView.class);
+    }
+
+    public FoundingView joinNode(NodeJoinRequest request) {
+        return calls.one(AdminCall.post(Routes.NODE_JOIN, request), FoundingView.class);
+    }
+
+    public JoinView join(JoinRequest request) {
+        return calls.one(AdminCall.repeatablePost(Routes.JOIN, request), JoinView.class);
+    }
+
+    public FoundingView enter(EnterRequest request) {
+        return calls.one(AdminCall.repeatablePost(Routes.JOIN_NODE, request), FoundingView.class);
+    }
+
+    public SecurityView secure() {
+        return calls.one(
+                AdminCall.post(Routes.CLUSTER_SECURE, ForceRequest.of(false)), SecurityView.class);
+    }
+
+    public SecurityView close(boolean force) {
+        return calls.one(
+                AdminCall.post(Routes.CLUSTER_CLOSE, ForceRequest.of(force)), SecurityView.class);
+    }
+
+    public SecurityView reopen() {
+        return calls.one(
+                AdminCall.post(Routes.CLUSTER_REOPEN, ForceRequest.of(false)), SecurityView.class);
+    }
+
+    public CodeView invite(GrantRequest request) {
+        return calls.one(AdminCall.post(Routes.CODES, request), CodeView.class);
+    }
+
+    public TokenView createToken(GrantRequest request) {
+        return calls.one(AdminCall.post(Routes.TOKENS, request), TokenView.class);
+    }
+
+    public List<AccessView> all() {
+        return calls.all(Routes.ACCESS, AccessView.class);
+    }
+
+    /**
+     * @param kind node, gateway, user, or id
+     */
+    public void revoke(String kind, String name, boolean force) {
+        calls.call(AdminCall.delete(Routes.revocation(kind, name, force)));
+    }
+
+    /** Revokes the token that this client calls with. */
+    public void logOut() {
+        calls.call(AdminCall.delete(Routes.OWN_TOKEN));
+    }
+
+    public AuthorityView authority() {
+        return calls.one(AdminCall.get(Routes.CA), AuthorityView.class);
+    }
+
+    public AuthorityView rotate(RotateRequest request) {
+        return calls.one(AdminCall.post(Routes.CA, request), AuthorityView.class);
+    }
+
+    /** The oldest first; each page is fetched when the stream comes to it. */
+    public Stream<List<AuditRecord>> audit() {
+        return calls.pages(Routes.AUDIT, AuditRecord.class);
+    }
+
+    public AuditHeadsView auditHeads() {
+        return calls.one(AdminCall.get(Routes.AUDIT_HEADS), AuditHeadsView.class);
+    }
+}

@@ -1,0 +1,60 @@
+package io.mirach.admin.access;
+
+import io.mirach.model.trust.Grant;
+import io.mirach.model.trust.Role;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/**
+ * Asks for a code or a token.
+ *
+ * @param projects a tenant's one project, or those whose volumes a gateway may attach unordered
+ * @param hosts what a gateway's certificate names beside the gateway
+ * @param lifeMs of a user's token; 12 hours if it is left out
+ * @param replace the key that a node or gateway of that name has so far ends once the code is used
+ */
+public record GrantRequest(
+        Role role,
+        String name,
+        List<String> projects,
+        List<String> hosts,
+        OptionalLong lifeMs,
+        Optional<Boolean> replace) {
+    private static final Duration DEFAULT_LIFE = Duration.ofHours(12);
+    private static final Duration MAX_LIFE = Duration.ofDays(3650);
+
+    public GrantRequest {
+        if (role == null || name == null || name.isEmpty()) {
+            throw new IllegalArgumentException("role and name are needed");
+        }
+        projects = projects == null ? List.of() : List.copyOf(projects);
+        hosts = hosts == null ? List.of() : List.copyOf(hosts);
+        // Fails now rather than when it is used.
+        new Grant(role, name, projects, hosts, 0);
+        if (lifeMs.isPresent()
+                && (!role.isUser()
+                        || lifeMs.getAsLong() < 1
+                        || lifeMs.getAsLong() > MAX_LIFE.toMillis())) {
+            throw new IllegalArgumentException(
+                    "a life is for a user's token, and " + MAX_LIFE.toDays() + " days at most");
+        }
+    }
+
+    /** With all defaults. */
+    public static GrantRequest of(Role role, String name, String... projects) {
+        return new GrantRequest(
+                role, name, List.of(projects), List.of(), OptionalLong.empty(), Optional.empty());
+    }
+
+    /** What it gives if it is used at that time. */
+    public Grant grantAt(long nowMs) {
+        return new Grant(
+                role,
+                name,
+                projects,
+                hosts,
+                role.isUser() ? nowMs + lifeMs.orElse(DEFAULT_LIFE.toMillis()) : 0);
+    }
+}

@@ -1,0 +1,207 @@
+package io.mirach.cli;
+
+import io.mirach.admin.AdminClient;
+import io.mirach.config.ConfigText;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.HttpEndpoint;
+import io.mirach.protocol.MirachException;
+import io.mirach.tls.Credentials;
+import io.mirach.tls.Pem;
+import io.mirach.tls.Token;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Which cluster a command means, and as whom it calls. The first of these names the cluster: the
+ * option, {@code MIRACH_ENDPOINT}, the dev cluster, the login, this node's admin socket.
+ */
+public final class ClusterChoice {
+    static final String LOGIN_VARIABLE = "MIRACH_LOGIN";
+    private static final String TOKEN_VARIABLE = "MIRACH_TOKEN";
+    private static final String AUTHORITY_VARIABLE = "MIRACH_CA";
+    private static final String SOCKET_PREFIX = "unix:";
+    private static final Path USUAL_SOCKET = Path.of("/var/lib/mirach/node/admin.sock");
+
+    private final CliContext context;
+    private final Optional<String> named;
+
+    /**
+     * @param option as {@code --endpoint} gives it
+     */
+    public ClusterChoice(CliContext context, Optional<String> option) {
+        this.context = context;
+        this.named = option.or(() -> variable(CliContext.ENDPOINT_VARIABLE));
+    }
+
+    private Optional<String> variable(String name) {
+        return Optional.ofNullable(context.environment().get(name))
+                .map(String::strip)
+                .filter(text -> !text.isEmpty());
+    }
+
+    /** {@code $MIRACH_LOGIN}, else {@code ${XDG_CONFIG_HOME:-~/.config}/mirach/login}. */
+    public Login login() {
+        return new Login(
+                variable(LOGIN_VARIABLE)
+                        .map(Path::of)
+                        .orElseGet(
+                                () ->
+                                        variable("XDG_CONFIG_HOME")
+                                                .map(Path::of)
+                                                .orElse(context.home().resolve(".config"))
+                                                .resolve("mirach")
+                                                .resolve("login")));
+    }
+
+    /** The admin socket that is named, else the one where the packages have it. */
+    public ClusterChoice ofThisNode() {
+        return new ClusterChoice(context, Optional.of(SOCKET_PREFIX + socket()));
+    }
+
+    private Path socket() {
+        return named.filter(text -> text.startsWith(SOCKET_PREFIX))
+                .map(text -> Path.of(text.substring(SOCKET_PREFIX.length())))
+                .orElse(USUAL_SOCKET);
+    }
+
+    /** Whether ports of nodes are named, by the option, the variable or a dev cluster. */
+    public boolean namesPorts() {
+        return named.map(text -> !text.startsWith(SOCKET_PREFIX))
+                .orElseGet(() -> Files.exists(devEndpoints()));
+    }
+
+    private Path devEndpoints() {
+        return context.devFolder().resolve("endpoint");
+    }
+
+    boolean isSocket() {
+        return !namesPorts()
+                && (named.isPresent()
+                        || (login().endpoints().isEmpty() && Files.exists(USUAL_SOCKET)));
+    }
+
+    /** Fails with INVALID_CONFIG if there is no cluster to ask. */
+    public AdminClient client() {
+        return isSocket()
+                ? AdminClient.ofSocket(socket())
+                : new AdminClient(endpoints(), credentials());
+    }
+
+    /** Fails with UNAUTHENTICATED for an admin socket. */
+    public List<HttpEndpoint> endpoints() {
+        if (isSocket()) {
+            return AdminClient.ofSocket(socket()).endpoints();
+        }
+        if (named.isPresent()) {
+            return HttpEndpoint.parseList(named.get());
+        }
+        if (namesPorts()) {
+            return HttpEndpoint.parseList(ConfigText.read(devEndpoints()));
+        }
+        List<HttpEndpoint> kept = login().endpoints();
+        if (kept.isEmpty()) {
+            throw new MirachException(
+                            ErrorCode.INVALID_CONFIG,
+                            "no endpoint is given, and no dev cluster runs in "
+                                    + context.devFolder())
+                    .withRemedy(
+                            "log in by 'mirach login CODE', give --endpoint HOST:PORT, set MIRACH_ENDPOINT, or start a dev cluster with 'mirach dev'");
+        }
+        return kept;
+    }
+
+    /** A login counts for its own cluster, so that the same shell can ask an open one. */
+    public boolean usesLogin() {
+        return variable(TOKEN_VARIABLE).isEmpty()
+                && !isSocket()
+                && (variable(LOGIN_VARIABLE).isPresent()
+                        ? !login().endpoints().isEmpty()
+                        : !Collections.disjoint(login().endpoints(), endpoints()));
+    }
+
+    /** Of the login, whatever else is named. */
+    public AdminClient clientOfLogin() {
+        return new AdminClient(login().endpoints(), credentialsOfLogin());
+    }
+
+    private Credentials credentialsOfLogin() {
+        return credentials(
+                login().token(), login().authorization().toString(), login().authority());
+    }
+
+    private Credentials credentials() {
+        if (usesLogin()) {
+            return credentialsOfLogin();
+        }
+        return variable(TOKEN_VARIABLE)
+                .map(token -> credentials(token, TOKEN_VARIABLE, authorityOfVariable()))
+                .orElse(Credentials.NONE);
+    }
+
+    private Path authorityOfVariable() {
+        return variable(AUTHORITY_VARIABLE)
+                .map(Path::of)
+                .orElseThrow(
+                        () ->
+                                new MirachException(
+                                                ErrorCode.INVALID_CONFIG,
+                                                TOKEN_VARIABLE
+                                                        + " is set, and "
+                                                        + AUTHORITY_VARIABLE
+                                                        + " is not")
+                                        .withRemedy(
+                                                "set it to a file with what 'mirach ca show --pem' prints"));
+    }
+
+    private static Credentials credentials(String text, String from, Path authority) {
+        Token token =
+                Token.parse(text)
+                        .orElseThrow(
+                                () ->
+                                        new MirachException(
+                                                        ErrorCode.INVALID_CONFIG,
+                                                        from + " holds no token")
+                                                .withRemedy("mirach login CODE"));
+        try {
+            List<X509Certificate> certificates = Pem.certificates(ConfigText.read(authority));
+            if (certificates.isEmpty()) {
+                throw new IllegalArgumentException("there is no certificate in PEM");
+            }
+            return Credentials.ofUser(token, certificates);
+        } catch (IllegalArgumentException e) {
+            throw new MirachException(
+                    ErrorCode.INVALID_CONFIG, authority + ": " + e.getMessage(), e);
+        }
+    }
+
+    /** The beginning of a curl command that calls as this does. No secret is among its words. */
+    String curl() {
+        if (isSocket()) {
+            return "curl -sS --unix-socket " + ShellWord.quoted(socket().toString());
+        }
+        if (usesLogin()) {
+            return "curl -sS --cacert "
+                    + ShellWord.quoted(login().authority().toString())
+                    + " -H "
+                    + ShellWord.quoted("@" + login().authorization());
+        }
+        return variable(TOKEN_VARIABLE).isEmpty()
+                ? "curl -sS"
+                : "printf 'Authorization: Bearer %s' \"$"
+                        + TOKEN_VARIABLE
+                        + "\" | curl -sS --cacert \"$"
+                        + AUTHORITY_VARIABLE
+                        + "\" -H @-";
+    }
+
+    URI uri(String path) {
+        return isSocket()
+                ? URI.create("http://localhost" + path)
+                : credentials().uri(endpoints().get(0), path);
+    }
+}

@@ -1,0 +1,45 @@
+package io.mirach.cli.access;
+
+import io.mirach.cli.CommandProvider;
+import java.util.List;
+import picocli.CommandLine.Command;
+
+/** Commands about who has access. */
+public final class AccessCommandProvider implements CommandProvider {
+    @Command(
+            name = "cluster",
+            subcommands = {
+                ClosingCommands.Secure.class,
+                ClosingCommands.Close.class,
+                ClosingCommands.Reopen.class
+            })
+    private static final class ClusterGroup {}
+
+    @Command(
+            name = "node",
+            subcommands = {MachineCommands.InviteNode.class, MachineCommands.JoinNode.class})
+    private static final class NodeGroup {}
+
+    @Command(name = "gateway", subcommands = MachineCommands.AddGateway.class)
+    private static final class GatewayGroup {}
+
+    @Override
+    public List<Object> commands() {
+        return List.of(
+                new ClusterGroup(),
+                new NodeGroup(),
+                new GatewayGroup(),
+                new LoginCommands.LogIn(),
+                new LoginCommands.LogOut(),
+                new UserCommands.User(),
+                new UserCommands.Tokens(),
+                new AccessCommands(),
+                new AuthorityCommands(),
+                new AuditCommands());
+    }
+
+    @Override
+    public int place() {
+        return 50;
+    }
+}

@@ -1,0 +1,136 @@
+package io.mirach.cli.access;
+
+import io.mirach.admin.AdminCall;
+import io.mirach.admin.AdminClient;
+import io.mirach.admin.Routes;
+import io.mirach.admin.access.AccessClient;
+import io.mirach.admin.access.AccessView;
+import io.mirach.cli.ChangeCommand;
+import io.mirach.cli.ReadCommand;
+import io.mirach.cli.Table;
+import io.mirach.cli.Wording;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import java.io.PrintWriter;
+import java.util.List;
+import java.util.Locale;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code mirach access}. */
+@Command(
+        name = "access",
+        description = "All keys, tokens and codes of a closed cluster.",
+        synopsisSubcommandLabel = "COMMAND",
+        subcommands = {AccessCommands.Ls.class, AccessCommands.Revoke.class})
+final class AccessCommands {
+    static void print(List<AccessView> all, PrintWriter out) {
+        Table table = new Table("ID", "WHAT", "ROLE", "NAME", "PROJECTS", "UNTIL");
+        for (AccessView each : all) {
+            table.row(
+                    each.id(),
+                    each.kind().name().toLowerCase(Locale.ROOT),
+                    each.role().word(),
+                    each.name(),
+                    String.join(",", each.projects()),
+                    each.outdated() ? "awaits a certificate" : Wording.moment(each.expiresAtMs()));
+        }
+        table.print(out, "");
+    }
+
+    @Command(
+            name = "ls",
+            description = {
+                "List who has access.",
+                "A key does not expire; UNTIL is that of its certificate, which renews itself."
+            },
+            footer = {"", "Example:", "  mirach access ls"})
+    static final class Ls extends ReadCommand<List<AccessView>> {
+        @Override
+        protected AdminCall request() {
+            return AdminCall.get(Routes.ACCESS);
+        }
+
+        @Override
+        protected List<AccessView> fetch(AdminClient client) {
+            return new AccessClient(client).all();
+        }
+
+        @Override
+        protected void print(List<AccessView> all, PrintWriter out) {
+            AccessCommands.print(all, out);
+        }
+    }
+
+    @Command(
+            name = "revoke",
+            description =
+                    "End the keys, tokens and codes of a name, or one by its id. Their connections are cut.",
+            footer = {
+                "",
+                "Examples:",
+                "  mirach access revoke user alice",
+                "  mirach access revoke node node-2",
+                "  mirach access revoke id 3f9a0c41d27be680"
+            })
+    static final class Revoke extends ChangeCommand {
+        /** What a name is of. */
+        enum Kind {
+            USER,
+            NODE,
+            GATEWAY,
+            ID
+        }
+
+        @Parameters(index = "0", paramLabel = "KIND", description = "user, node, gateway or id.")
+        Kind kind;
+
+        @Parameters(
+                index = "1",
+                paramLabel = "NAME",
+                description = "As 'mirach access ls' shows it.")
+        String name;
+
+        @Option(
+                names = "--force",
+                description = "Also a node without which something is not served.")
+        boolean force;
+
+        private String word() {
+            return kind.name().toLowerCase(Locale.ROOT);
+        }
+
+        @Override
+        protected List<AdminCall> requests() {
+            return List.of(AdminCall.delete(Routes.revocation(word(), name, force)));
+        }
+
+        @Override
+        protected String check(AdminClient client) {
+            List<String> ids =
+                    new AccessClient(client)
+                            .all().stream()
+                                    .filter(
+                                            each ->
+                                                    kind == Kind.ID
+                                                            ? each.id().equals(name)
+                                                            : each.role().kind().equals(word())
+                                                                    && each.name().equals(name))
+                                    .map(AccessView::id)
+                                    .toList();
+            if (ids.isEmpty()) {
+                throw new MirachException(
+                        ErrorCode.NO_SUCH_ACCESS,
+                        word() + " '" + name + "' has no key, token or code");
+            }
+            return "revoke " + String.join(", ", ids);
+        }
+
+        @Override
+        protected void change(AdminClient client, PrintWriter out) {
+            new AccessClient(client).revoke(word(), name, force);
+            out.println(word() + " " + name + " is revoked");
+        }
+    }
+}

@@ -1,0 +1,118 @@
+package io.mirach.cli.access;
+
+import io.mirach.admin.AdminCall;
+import io.mirach.admin.AdminClient;
+import io.mirach.admin.Routes;
+import io.mirach.admin.access.AccessClient;
+import io.mirach.admin.access.ForceRequest;
+import io.mirach.admin.access.SecurityView;
+import io.mirach.cli.ChangeCommand;
+import java.io.PrintWriter;
+import java.util.List;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** How an open cluster is closed while it serves. */
+final class ClosingCommands {
+    private ClosingCommands() {}
+
+    private static void print(SecurityView view, PrintWriter out) {
+        out.println("the cluster is " + view.state());
+        view.warnings().forEach(warning -> out.println("warning: " + warning));
+    }
+
+    @Command(
+            name = "secure",
+            description = {
+                "Give an open cluster a CA, and have its nodes use TLS. Nobody is locked out yet.",
+                "Run it as root on the node that leads the meta group. See docs/upgrade.md."
+            },
+            footer = {"", "Example:", "  mirach cluster secure"})
+    static final class Secure extends ChangeCommand {
+        @Override
+        protected boolean isForThisNode() {
+            return true;
+        }
+
+        @Override
+        protected List<AdminCall> requests() {
+            return List.of(AdminCall.post(Routes.CLUSTER_SECURE, ForceRequest.of(false)));
+        }
+
+        @Override
+        protected String check(AdminClient client) {
+            return "trust the keys of " + client.nodes().size() + " nodes";
+        }
+
+        @Override
+        protected void change(AdminClient client, PrintWriter out) {
+            print(new AccessClient(client).secure(), out);
+        }
+    }
+
+    @Command(
+            name = "close",
+            description = {
+                "Refuse all callers without a key or token from now on, and list those who have one.",
+                "It takes an administrator's login. It is refused while it would lock somebody out."
+            },
+            footer = {"", "Example:", "  mirach cluster close"})
+    static final class Close extends ChangeCommand {
+        @Option(names = "--force", description = "Also if that locks somebody out.")
+        boolean force;
+
+        @Override
+        protected List<AdminCall> requests() {
+            return List.of(AdminCall.post(Routes.CLUSTER_CLOSE, ForceRequest.of(force)));
+        }
+
+        @Override
+        protected String check(AdminClient client) {
+            return "close the cluster to all but "
+                    + new AccessClient(client)
+                            .all().stream()
+                                    .map(each -> each.role().word() + " " + each.name())
+                                    .distinct()
+                                    .collect(Collectors.joining(", "));
+        }
+
+        @Override
+        protected void change(AdminClient client, PrintWriter out) {
+            AccessClient access = new AccessClient(client);
+            print(access.close(force), out);
+            out.println("these have access; revoke any that you do not know:");
+            AccessCommands.print(access.all(), out);
+        }
+    }
+
+    @Command(
+            name = "reopen",
+            description = {
+                "Serve callers without a key or token again.",
+                "Run it as root on a node."
+            },
+            footer = {"", "Example:", "  mirach cluster reopen"})
+    static final class Reopen extends ChangeCommand {
+        @Override
+        protected boolean isForThisNode() {
+            return true;
+        }
+
+        @Override
+        protected List<AdminCall> requests() {
+            return List.of(AdminCall.post(Routes.CLUSTER_REOPEN, ForceRequest.of(false)));
+        }
+
+        @Override
+        protected String check(AdminClient client) {
+            new AccessClient(client).authority();
+            return "open the cluster to whoever reaches a port";
+        }
+
+        @Override
+        protected void change(AdminClient client, PrintWriter out) {
+            print(new AccessClient(client).reopen(), out);
+        }
+    }
+}

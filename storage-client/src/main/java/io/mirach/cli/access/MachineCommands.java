@@ -1,0 +1,148 @@
+package io.mirach.cli.access;
+
+import io.mirach.admin.AdminCall;
+import io.mirach.admin.AdminClient;
+import io.mirach.admin.Routes;
+import io.mirach.admin.access.AccessClient;
+import io.mirach.admin.access.FoundingView;
+import io.mirach.admin.access.GrantRequest;
+import io.mirach.admin.access.NodeJoinRequest;
+import io.mirach.cli.ChangeCommand;
+import io.mirach.model.trust.Role;
+import io.mirach.tls.JoinCode;
+import java.io.PrintWriter;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** How nodes and gateways come into a closed cluster. */
+final class MachineCommands {
+    private MachineCommands() {}
+
+    @Command(
+            name = "invite",
+            description = "Make the code by which a node joins a closed cluster.",
+            footer = {
+                "",
+                "Examples:",
+                "  mirach node invite node-4",
+                "  mirach node invite node-2 --replace    # it has lost its state-dir"
+            })
+    static final class InviteNode extends InviteCommand {
+        @Parameters(paramLabel = "NAME", description = "As its configuration has it.")
+        String name;
+
+        @Option(
+                names = "--replace",
+                description = "A node of that name has a key, which ends when the code is used.")
+        boolean replace;
+
+        @Override
+        GrantRequest grant() {
+            return new GrantRequest(
+                    Role.NODE,
+                    name,
+                    List.of(),
+                    List.of(),
+                    OptionalLong.empty(),
+                    Optional.of(replace));
+        }
+
+        @Override
+        String where() {
+            return "on " + name + " as root, while the node runs";
+        }
+    }
+
+    @Command(
+            name = "join",
+            description = {
+                "Have the node of this machine join a closed cluster.",
+                "Run it as root. It may be repeated."
+            },
+            footer = {"", "Example:", "  mirach node join MJ1-..."})
+    static final class JoinNode extends ChangeCommand {
+        @Parameters(
+                paramLabel = "CODE",
+                description = "From 'mirach cluster init' or 'mirach node invite'.")
+        String code;
+
+        @Override
+        protected boolean isForThisNode() {
+            return true;
+        }
+
+        private JoinCode parsed() {
+            return JoinCode.parse(Role.NODE.kind(), code);
+        }
+
+        @Override
+        protected List<AdminCall> requests() {
+            return List.of(AdminCall.post(Routes.NODE_JOIN, new NodeJoinRequest(parsed().text())));
+        }
+
+        @Override
+        protected String check(AdminClient client) {
+            return "have node " + client.node().name() + " join at " + parsed().endpoints();
+        }
+
+        @Override
+        protected void change(AdminClient client, PrintWriter out) {
+            FoundingView view = new AccessClient(client).joinNode(new NodeJoinRequest(code));
+            out.println(
+                    "this node has joined cluster "
+                            + view.clusterId()
+                            + (view.missingNodes() == 0
+                                    ? ""
+                                    : ", which waits for " + view.missingNodes() + " more"));
+        }
+    }
+
+    @Command(
+            name = "add",
+            description = {
+                "Make the code by which a gateway joins a closed cluster.",
+                "It gets the volumes that 'mirach attach' orders there, and with auto-attach those of its projects."
+            },
+            footer = {
+                "",
+                "Examples:",
+                "  mirach gateway add hypervisor-1",
+                "  mirach gateway add hypervisor-2 --project web --project db"
+            })
+    static final class AddGateway extends InviteCommand {
+        @Parameters(paramLabel = "NAME", description = "As its configuration has it.")
+        String name;
+
+        @Option(
+                names = "--project",
+                paramLabel = "PROJECT",
+                description =
+                        "It may attach this project's volumes by itself, and the project's users may order them there; '*' for all.")
+        List<String> projects = List.of();
+
+        @Option(
+                names = "--replace",
+                description = "A gateway of that name has a key, which ends when the code is used.")
+        boolean replace;
+
+        @Override
+        GrantRequest grant() {
+            return new GrantRequest(
+                    Role.GATEWAY,
+                    name,
+                    projects,
+                    List.of(),
+                    OptionalLong.empty(),
+                    Optional.of(replace));
+        }
+
+        @Override
+        String where() {
+            return "on the gateway's host as root";
+        }
+    }
+}

@@ -1,0 +1,149 @@
+package io.mirach.cli.access;
+
+import io.mirach.admin.AdminCall;
+import io.mirach.admin.AdminClient;
+import io.mirach.admin.Routes;
+import io.mirach.admin.access.AccessClient;
+import io.mirach.admin.access.GrantRequest;
+import io.mirach.admin.access.TokenView;
+import io.mirach.cli.ChangeCommand;
+import io.mirach.cli.TimeSpan;
+import io.mirach.cli.Wording;
+import io.mirach.model.trust.Role;
+import java.io.PrintWriter;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code mirach user} and {@code mirach token}. */
+final class UserCommands {
+    private UserCommands() {}
+
+    /** Who a token is for. */
+    static final class Holder {
+        @Parameters(
+                paramLabel = "NAME",
+                description = "The user, as the audit log is to name them.")
+        String name;
+
+        @Option(
+                names = "--role",
+                required = true,
+                paramLabel = "ROLE",
+                description = "viewer, operator, admin, auditor, project-user or project-admin.")
+        String role;
+
+        @Option(
+                names = "--project",
+                paramLabel = "PROJECT",
+                description = "Of a project-user or project-admin.")
+        Optional<String> project = Optional.empty();
+
+        @Option(
+                names = "--for",
+                paramLabel = "TIME",
+                defaultValue = "12h",
+                description = "How long the token works; default: ${DEFAULT-VALUE}.")
+        String life;
+
+        GrantRequest request() {
+            List<Role> roles = Arrays.stream(Role.values()).filter(Role::isUser).toList();
+            Role chosen =
+                    roles.stream()
+                            .filter(each -> each.word().equalsIgnoreCase(role.replace('_', '-')))
+                            .findFirst()
+                            .orElseThrow(
+                                    () ->
+                                            new IllegalArgumentException(
+                                                    "--role: '"
+                                                            + role
+                                                            + "' is none of "
+                                                            + roles.stream()
+                                                                    .map(Role::word)
+                                                                    .toList()));
+            return new GrantRequest(
+                    chosen,
+                    name,
+                    project.stream().toList(),
+                    List.of(),
+                    OptionalLong.of(TimeSpan.parse("--for", life).toMillis()),
+                    Optional.empty());
+        }
+    }
+
+    @Command(
+            name = "user",
+            description = "People who may call a closed cluster.",
+            synopsisSubcommandLabel = "COMMAND",
+            subcommands = Add.class)
+    static final class User {}
+
+    @Command(
+            name = "add",
+            description = {
+                "Make the code by which a user logs in.",
+                "Repeat it for each login. Root on a node makes the first administrator."
+            },
+            footer = {
+                "",
+                "Examples:",
+                "  mirach user add alice --role admin",
+                "  mirach user add bob --role project-user --project web --for 30d"
+            })
+    static final class Add extends InviteCommand {
+        @Mixin Holder holder;
+
+        @Override
+        GrantRequest grant() {
+            return holder.request();
+        }
+
+        @Override
+        String where() {
+            return "as " + holder.name;
+        }
+    }
+
+    @Command(
+            name = "token",
+            description = "Tokens for scripts and platforms.",
+            synopsisSubcommandLabel = "COMMAND",
+            subcommands = Create.class)
+    static final class Tokens {}
+
+    @Command(
+            name = "create",
+            description = "Make a token and print it. It cannot be shown again.",
+            footer = {"", "Example:", "  mirach token create prometheus --role viewer --for 365d"})
+    static final class Create extends ChangeCommand {
+        @Mixin Holder holder;
+
+        @Override
+        protected List<AdminCall> requests() {
+            return List.of(AdminCall.post(Routes.TOKENS, InviteCommand.checked(holder::request)));
+        }
+
+        @Override
+        protected String check(AdminClient client) {
+            new AccessClient(client).all();
+            return "make a token for " + holder.request().role().word() + " " + holder.name;
+        }
+
+        @Override
+        protected void change(AdminClient client, PrintWriter out) {
+            TokenView made = new AccessClient(client).createToken(holder.request());
+            progress()
+                    .tell(
+                            "token "
+                                    + made.id()
+                                    + " works until "
+                                    + Wording.moment(made.expiresAtMs()));
+            out.println(made.token());
+        }
+    }
+}

@@ -1,0 +1,67 @@
+package io.mirach.gateway;
+
+import io.mirach.admin.access.AccessClient;
+import io.mirach.admin.access.JoinRequest;
+import io.mirach.admin.access.JoinView;
+import io.mirach.cli.ExitCode;
+import io.mirach.model.trust.Role;
+import io.mirach.tls.JoinCode;
+import io.mirach.tls.Keyring;
+import io.mirach.tls.Pem;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code mirach gateway join}. */
+@Command(
+        name = "join",
+        description = {
+            "Have the gateway of this host join a closed cluster.",
+            "A gateway that runs goes on, with TLS within seconds. It may be repeated."
+        },
+        footer = {"", "Example:", "  mirach gateway join MG1-..."})
+final class GatewayJoinCommand implements Callable<Integer> {
+    @Spec CommandSpec spec;
+
+    @Parameters(paramLabel = "CODE", description = "From 'mirach gateway add'.")
+    String text;
+
+    @Option(
+            names = "--config",
+            paramLabel = "FILE",
+            defaultValue = "/etc/mirach/gateway.yaml",
+            description = "Its configuration; default: ${DEFAULT-VALUE}.")
+    Path config;
+
+    @Override
+    public Integer call() {
+        JoinCode code = JoinCode.parse(Role.GATEWAY.kind(), text);
+        GatewayConfig read = GatewayConfigFile.read(config);
+        Keyring keyring = Keyring.open(read.stateDir());
+        JoinView joined =
+                AccessClient.of(code)
+                        .join(
+                                new JoinRequest(
+                                        code.secret(),
+                                        read.name(),
+                                        Pem.of(keyring.makeKey().getPublic()),
+                                        List.of(),
+                                        Optional.empty()));
+        keyring.join(joined.trust(), joined.certificate());
+        spec.commandLine()
+                .getOut()
+                .println(
+                        "gateway "
+                                + read.name()
+                                + " has joined cluster "
+                                + joined.trust().clusterId());
+        spec.commandLine().getOut().flush();
+        return ExitCode.OK.number();
+    }
+}

@@ -1,0 +1,72 @@
+package io.mirach.model.trust;
+
+import io.mirach.model.VolumeName;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/**
+ * What the holder of one key or token is.
+ *
+ * @param name of the user, node or gateway; in an invitation, empty lets a node bring its own
+ * @param projects a tenant's one project, or those whose volumes a gateway may attach unordered
+ * @param hosts the names and addresses that a gateway's certificate has
+ * @param expiresAtMs of a token, since 1970; 0 for a key, which does not expire
+ */
+public record Grant(
+        Role role, String name, List<String> projects, List<String> hosts, long expiresAtMs) {
+    /** Among a gateway's projects. */
+    public static final String ALL_PROJECTS = "*";
+
+    private static final int MAX_LIST = 64;
+    private static final Pattern MACHINE = Pattern.compile("([A-Za-z0-9][A-Za-z0-9._-]{0,254})?");
+    private static final Pattern USER =
+            Pattern.compile("[\\p{L}\\p{N}][\\p{L}\\p{M}\\p{N}._@+-]{0,127}");
+    private static final Pattern HOST = Pattern.compile("[A-Za-z0-9:][A-Za-z0-9._:-]{0,252}");
+
+    public Grant {
+        projects = List.copyOf(projects);
+        hosts = List.copyOf(hosts);
+        require(role.isUser() || role.isMachine(), "the role " + role.word() + " cannot be given");
+        require(
+                (role.isUser() ? USER : MACHINE).matcher(name).matches(),
+                "not a name of a " + role.kind() + ": '" + name + "'");
+        require(
+                projects.size() <= MAX_LIST && hosts.size() <= MAX_LIST,
+                "at most " + MAX_LIST + " projects and hosts");
+        if (role.isTenant()) {
+            require(projects.size() == 1, "the role " + role.word() + " needs one project");
+        } else {
+            require(
+                    role == Role.GATEWAY || projects.isEmpty(),
+                    "the role " + role.word() + " is for all projects");
+        }
+        projects.stream()
+                .filter(project -> role.isTenant() || !project.equals(ALL_PROJECTS))
+                .forEach(VolumeName::check);
+        require(role.isMachine() || hosts.isEmpty(), "users have no hosts");
+        hosts.forEach(host -> require(HOST.matcher(host).matches(), "not a host: '" + host + "'"));
+    }
+
+    public static Grant ofNode(String name) {
+        return new Grant(Role.NODE, name, List.of(), List.of(), 0);
+    }
+
+    private static void require(boolean holds, String otherwise) {
+        if (!holds) {
+            throw new IllegalArgumentException(otherwise);
+        }
+    }
+
+    /** Whether it is of that node, gateway or user; see {@link Role#kind}. */
+    public boolean isOf(String kind, String holder) {
+        return role.kind().equals(kind) && name.equals(holder);
+    }
+
+    public boolean hasExpired(long nowMs) {
+        return expiresAtMs != 0 && expiresAtMs <= nowMs;
+    }
+
+    public boolean covers(String project) {
+        return projects.contains(project) || projects.contains(ALL_PROJECTS);
+    }
+}

@@ -1,0 +1,97 @@
+package io.mirach.model.trust;
+
+import io.mirach.model.ClusterImage;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.BiPredicate;
+import java.util.stream.Collectors;
+
+/**
+ * Whom a cluster trusts. Every node and gateway keeps a copy. A machine is trusted because its key
+ * is named here, whoever signed its certificate and whatever the dates in it.
+ *
+ * @param version grows with every change
+ * @param closed whether callers without a credential are refused
+ * @param authority the certificates of the cluster's CA, in PEM, the issuing one first
+ * @param grants by the SHA-256 of a public key or of a token, in hex
+ */
+public record Trust(
+        long version, UUID clusterId, boolean closed, String authority, Map<String, Grant> grants) {
+    private static final int ID_CHARS = 16;
+
+    public Trust {
+        Objects.requireNonNull(clusterId, "clusterId");
+        Objects.requireNonNull(authority, "authority");
+        grants = ClusterImage.shared(grants);
+    }
+
+    /** What people call a key or token by. It is no secret. */
+    public static String idOf(String digest) {
+        return digest.substring(0, ID_CHARS);
+    }
+
+    /** Public keys are no secrets, so none counts as a token. */
+    public Optional<Grant> ofToken(String digest, long nowMs) {
+        return Optional.ofNullable(grants.get(digest))
+                .filter(grant -> grant.role().isUser() && !grant.hasExpired(nowMs));
+    }
+
+    public Optional<Grant> ofKey(String digest) {
+        return Optional.ofNullable(grants.get(digest)).filter(grant -> grant.role().isMachine());
+    }
+
+    public boolean isNode(String keyDigest) {
+        return ofKey(keyDigest).filter(grant -> grant.role() == Role.NODE).isPresent();
+    }
+
+    /** The digest of the key of a node or gateway. */
+    public Optional<String> keyOf(Role role, String name) {
+        return grants.entrySet().stream()
+                .filter(each -> each.getValue().isOf(role.kind(), name))
+                .map(Map.Entry::getKey)
+                .findFirst();
+    }
+
+    /** The same version with the nodes' keys alone: all that a gateway needs to know. */
+    public Trust ofNodesAlone() {
+        return new Trust(
+                version,
+                clusterId,
+                closed,
+                authority,
+                filtered((digest, grant) -> grant.role() == Role.NODE));
+    }
+
+    public Trust with(String digest, Grant grant) {
+        return new Trust(
+                version + 1,
+                clusterId,
+                closed,
+                authority,
+                ClusterImage.shared(grants).plus(digest, grant));
+    }
+
+    /** This one itself if none is chosen. */
+    public Trust without(BiPredicate<String, Grant> chosen) {
+        Map<String, Grant> left = filtered(chosen.negate());
+        return left.size() == grants.size()
+                ? this
+                : new Trust(version + 1, clusterId, closed, authority, left);
+    }
+
+    public Trust withClosed(boolean next) {
+        return next == closed ? this : new Trust(version + 1, clusterId, next, authority, grants);
+    }
+
+    public Trust withAuthority(String next) {
+        return new Trust(version + 1, clusterId, closed, next, grants);
+    }
+
+    private Map<String, Grant> filtered(BiPredicate<String, Grant> kept) {
+        return grants.entrySet().stream()
+                .filter(each -> kept.test(each.getKey(), each.getValue()))
+                .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+    }
+}

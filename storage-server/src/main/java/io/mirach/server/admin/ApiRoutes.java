@@ -1,0 +1,146 @@
+package io.mirach.server.admin;
+
+import io.javalin.config.JavalinConfig;
+import io.javalin.http.Context;
+import io.javalin.http.Handler;
+import io.javalin.http.HandlerType;
+import io.mirach.model.trust.Permission;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * Adds routes to the admin API, each with the permission that it asks for. The meta leader answers
+ * most; another node passes those on.
+ */
+final class ApiRoutes {
+    private static final int NO_CONTENT = 204;
+
+    /** Makes an answer. */
+    interface View {
+        Object of(ClusterAdmin admin, Context request) throws InterruptedException;
+    }
+
+    /** Does what needs no answer. */
+    interface Order {
+        void carryOut(ClusterAdmin admin, Context request) throws InterruptedException;
+    }
+
+    private final JavalinConfig config;
+    private final Supplier<Optional<AdminServer.Membership>> membership;
+
+    private final ApiCallers callers;
+
+    ApiRoutes(
+            JavalinConfig config,
+            Supplier<Optional<AdminServer.Membership>> membership,
+            ApiCallers callers) {
+        this.config = config;
+        this.membership = membership;
+        this.callers = callers;
+    }
+
+    /** What every node answers by itself. */
+    void here(HandlerType method, String path, Permission permission, Handler handler) {
+        config.routes.addHttpHandler(
+                method,
+                path,
+                request -> {
+                    require(request, permission);
+                    handler.handle(request);
+                });
+    }
+
+    void require(Context request, Permission permission) {
+        callers.require(request, permission);
+    }
+
+    void get(String path, Permission permission, View view) {
+        here(HandlerType.GET, path, permission, request -> onLeader(request, answering(view)));
+    }
+
+    void post(String path, Permission permission, View view) {
+        here(HandlerType.POST, path, permission, request -> onLeader(request, answering(view)));
+    }
+
+    /** The same without an answer. */
+    void order(String path, Permission permission, Order order) {
+        here(HandlerType.POST, path, permission, request -> onLeader(request, obeying(order)));
+    }
+
+    void delete(String path, Permission permission, Order order) {
+        here(HandlerType.DELETE, path, permission, request -> onLeader(request, obeying(order)));
+    }
+
+    /** Answers with what this node has to say; if that is nothing, the leader answers. */
+    void hereOrOnLeader(Context request, Optional<?> own, View view) throws InterruptedException {
+        if (own.isPresent()) {
+            HttpMessages.answer(request, own.get());
+        } else {
+            onLeader(request, answering(view));
+        }
+    }
+
+    /**
+     * As {@link #post}, but refused by any other node. While nodes have no keys, the leader could
+     * not tell who has passed it on.
+     */
+    void postAtLeader(String path, Permission permission, View view) {
+        here(
+                HandlerType.POST,
+                path,
+                permission,
+                request -> {
+                    ClusterAdmin admin = member().admin();
+                    if (!admin.leads()) {
+                        throw new MirachException(
+                                        ErrorCode.NOT_LEADER,
+                                        "this is done on the node that leads the meta group")
+                                .withRemedy(
+                                        admin.cluster()
+                                                .metaLeader()
+                                                .map(name -> "run it on " + name)
+                                                .orElse("see 'mirach status'"));
+                    }
+                    onLeader(request, answering(view));
+                });
+    }
+
+    private static Order answering(View view) {
+        return (admin, request) -> HttpMessages.answer(request, view.of(admin, request));
+    }
+
+    private static Order obeying(Order order) {
+        return (admin, request) -> {
+            order.carryOut(admin, request);
+            request.status(NO_CONTENT);
+        };
+    }
+
+    private AdminServer.Membership member() {
+        return membership
+                .get()
+                .orElseThrow(
+                        () ->
+                                new MirachException(
+                                                ErrorCode.NOT_INITIALISED,
+                                                "this node belongs to no cluster yet")
+                                        .withRemedy(
+                                                "mirach cluster init --endpoint"
+                                                        + " HOST:PORT,HOST:PORT,HOST:PORT"));
+    }
+
+    private void onLeader(Context request, Order handler) throws InterruptedException {
+        AdminServer.Membership member = member();
+        if (member.admin().leads()) {
+            RequestLevel.require(request, member.admin()::level);
+            handler.carryOut(
+                    member.admin().as(ApiCallers.of(request), ApiCallers.action(request)), request);
+        } else if (request.header(LeaderForwarding.HOP_HEADER) != null) {
+            throw MirachException.notLeader(Optional.empty());
+        } else {
+            member.forwarding().pass(request);
+        }
+    }
+}

@@ -1,0 +1,140 @@
+package io.mirach.server.admin;
+
+import io.mirach.admin.access.SecurityView;
+import io.mirach.model.ClusterLevel;
+import io.mirach.model.trust.Grant;
+import io.mirach.model.trust.Role;
+import io.mirach.model.trust.Trust;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import io.mirach.server.metadata.Security;
+import io.mirach.server.metadata.TrustCommand;
+import io.mirach.server.security.Certificates;
+import io.mirach.server.security.TrustService;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/** Takes a running cluster from open to closed, and back; on the meta leader. Blocks. */
+final class ClosingAdmin {
+    private static final int OBSTACLES_TOLD = 10;
+
+    private final MetaLeader leader;
+    private final SecurityReport report;
+    private final Clock clock;
+
+    ClosingAdmin(MetaLeader leader, SecurityReport report, Clock clock) {
+        this.leader = leader;
+        this.report = report;
+        this.clock = clock;
+    }
+
+    /** Makes the CA, and trusts the keys that the nodes have. Returns once they all use TLS. */
+    SecurityView secure() {
+        leader.requireLevel(ClusterLevel.TRUST, "securing");
+        if (leader.state().security().isEmpty()) {
+            Map<String, Grant> keys = new HashMap<>();
+            List<String> obstacles = new ArrayList<>();
+            leader.inspect(leader.image().nodes().values(), new TrustService.Query(0))
+                    .forEach(
+                            (node, answer) -> {
+                                if (answer.isEmpty()) {
+                                    obstacles.add("node " + node + " does not answer");
+                                } else if (answer.get().key().isEmpty()) {
+                                    obstacles.add("node " + node + " has no state-dir");
+                                } else if (answer.get().trustVersion() > 0) {
+                                    obstacles.add(
+                                            "node "
+                                                    + node
+                                                    + " is still in 'mirach cluster init', which has to be repeated");
+                                } else if (keys.put(answer.get().key(), Grant.ofNode(node))
+                                        != null) {
+                                    obstacles.add("node " + node + " has the key of another node");
+                                }
+                            });
+            requireNone(obstacles, "give each node a state-dir of its own, and restart it");
+            UUID clusterId = leader.image().clusterId();
+            leader.changeTrust(
+                    new TrustCommand.Secure(
+                            Security.of(
+                                    clusterId,
+                                    false,
+                                    Certificates.newAuthority(
+                                            clusterId, Optional.empty(), clock.instant()),
+                                    keys)));
+        }
+        return onceKnown();
+    }
+
+    /**
+     * @param force also if that locks somebody out
+     */
+    SecurityView close(boolean force) {
+        Trust trust = leader.security().trust();
+        if (!force && !trust.closed()) {
+            List<String> obstacles = new ArrayList<>();
+            leader.image().gateways().keySet().stream()
+                    .filter(name -> trust.keyOf(Role.GATEWAY, name).isEmpty())
+                    .forEach(name -> obstacles.add("gateway " + name + " has not joined"));
+            inspect(trust)
+                    .forEach(
+                            (node, answer) ->
+                                    answer.ifPresentOrElse(
+                                            told -> obstacles.addAll(told.anonymous()),
+                                            () ->
+                                                    obstacles.add(
+                                                            "node " + node + " does not answer")));
+            requireNone(
+                    obstacles.stream().distinct().toList(),
+                    "give each a credential, as docs/upgrade.md says; or add --force, which locks them out");
+        }
+        leader.changeTrust(new TrustCommand.SetClosed(true));
+        return onceKnown();
+    }
+
+    SecurityView reopen() {
+        leader.changeTrust(new TrustCommand.SetClosed(false));
+        return onceKnown();
+    }
+
+    private Map<String, Optional<TrustService.Inspection>> inspect(Trust trust) {
+        return leader.inspect(
+                leader.image().nodes().values(), new TrustService.Query(trust.version()));
+    }
+
+    private SecurityView onceKnown() {
+        Trust trust = leader.security().trust();
+        SecurityView view = report.view();
+        List<String> warnings = new ArrayList<>(view.warnings());
+        inspect(trust)
+                .forEach(
+                        (node, answer) -> {
+                            if (answer.filter(told -> told.trustVersion() >= trust.version())
+                                    .isEmpty()) {
+                                warnings.add("node " + node + " has not confirmed it yet");
+                            }
+                        });
+        return new SecurityView(view.state(), warnings);
+    }
+
+    private static void requireNone(List<String> obstacles, String remedy) {
+        if (!obstacles.isEmpty()) {
+            throw new MirachException(
+                            ErrorCode.CONFLICT,
+                            obstacles.stream()
+                                            .limit(OBSTACLES_TOLD)
+                                            .collect(Collectors.joining("; "))
+                                    + (obstacles.size() > OBSTACLES_TOLD
+                                            ? "; and "
+                                                    + (obstacles.size() - OBSTACLES_TOLD)
+                                                    + " more"
+                                            : ""))
+                    .withRemedy(remedy);
+        }
+    }
+}

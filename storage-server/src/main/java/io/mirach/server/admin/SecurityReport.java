@@ -1,0 +1,95 @@
+package io.mirach.server.admin;
+
+import io.mirach.admin.access.SecurityView;
+import io.mirach.client.transport.NodeAddress;
+import io.mirach.model.trust.Role;
+import io.mirach.model.trust.Trust;
+import io.mirach.server.metadata.AuditLog;
+import io.mirach.server.metadata.MetaState;
+import io.mirach.tls.ChannelTls;
+import io.mirach.tls.Pem;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/** What {@code mirach status} says of security. It leaves the health as it is, for scripts. */
+final class SecurityReport {
+    private static final long SYSLOG_LATE_MS = 10_000;
+    private static final Duration CA_ENDS_SOON = Duration.ofDays(120);
+
+    private static final Pattern LOOPBACK_URI =
+            Pattern.compile("nbd://(127(\\.\\d+){3}|localhost|\\[(::1|0:0:0:0:0:0:0:1)])(:|/|$)");
+
+    private final MetaLeader leader;
+    private final boolean feedsSyslog;
+    private final Clock clock;
+
+    SecurityReport(MetaLeader leader, boolean feedsSyslog, Clock clock) {
+        this.leader = leader;
+        this.feedsSyslog = feedsSyslog;
+        this.clock = clock;
+    }
+
+    SecurityView view() {
+        MetaState state = leader.state();
+        if (state.security().isEmpty()) {
+            boolean loopback =
+                    leader.topology().nodes().values().stream()
+                            .allMatch(node -> NodeAddress.parse(node.httpAddress()).isLoopback());
+            return new SecurityView(
+                    SecurityView.State.OPEN,
+                    List.of(
+                            loopback
+                                    ? "every program of this machine may do everything"
+                                    : "whoever reaches a port may do everything; docs/upgrade.md says how to close the cluster"));
+        }
+        Trust trust = state.security().get().trust();
+        List<String> warnings = new ArrayList<>();
+        if (!trust.closed()) {
+            warnings.add(
+                    "whoever reaches a port may still do everything; next: mirach cluster close");
+        }
+        leader.topology().nodes().keySet().stream()
+                .sorted()
+                .filter(node -> trust.keyOf(Role.NODE, node).isEmpty())
+                .forEach(node -> warnings.add("node " + node + " has no key"));
+        leader.image().gateways().values().stream()
+                .filter(
+                        gateway ->
+                                gateway.nbdUris().stream().anyMatch(SecurityReport::leavesItsHost))
+                .forEach(
+                        gateway ->
+                                warnings.add(
+                                        "gateway "
+                                                + gateway.name()
+                                                + " offers NBD to whoever reaches its TCP port"));
+        Instant end = Pem.certificates(trust.authority()).get(0).getNotAfter().toInstant();
+        if (end.isBefore(clock.instant().plus(CA_ENDS_SOON))) {
+            warnings.add("the CA ends at " + end + "; next: mirach ca rotate");
+        }
+        AuditLog audit = state.audit();
+        if (feedsSyslog
+                && audit.after(audit.delivered())
+                        .limit(1)
+                        .anyMatch(
+                                first ->
+                                        clock.millis() - first.event().timeMs() > SYSLOG_LATE_MS)) {
+            warnings.add(
+                    "syslog is "
+                            + (audit.newest() - audit.delivered())
+                            + " records behind the audit log");
+        }
+        if (!ChannelTls.isNative()) {
+            warnings.add("BoringSSL does not load on the meta leader; the JDK's TLS is slower");
+        }
+        return new SecurityView(
+                trust.closed() ? SecurityView.State.CLOSED : SecurityView.State.SECURED, warnings);
+    }
+
+    private static boolean leavesItsHost(String nbdUri) {
+        return nbdUri.startsWith("nbd://") && !LOOPBACK_URI.matcher(nbdUri).lookingAt();
+    }
+}

@@ -1,0 +1,30 @@
+package io.mirach.server.metadata;
+
+import io.mirach.model.trust.Sha256;
+import io.mirach.model.trust.Trust;
+import java.util.Objects;
+
+/**
+ * The cluster's CA; all in PEM.
+ *
+ * @param certificates what clients trust, the issuing one first
+ * @param chain what follows a machine's certificate in a handshake
+ */
+public record Authority(String certificates, String chain, String privateKey) {
+    public Authority {
+        Objects.requireNonNull(certificates, "certificates");
+        Objects.requireNonNull(chain, "chain");
+        Objects.requireNonNull(privateKey, "privateKey");
+    }
+
+    /** Tells it from those before and after it. */
+    public String id() {
+        return Trust.idOf(Sha256.ofText(certificates));
+    }
+
+    /** For logs: the key stays out. */
+    @Override
+    public String toString() {
+        return "CA " + id();
+    }
+}

@@ -1,0 +1,275 @@
+package io.mirach.server.metadata;
+
+import io.mirach.model.ClusterImage;
+import io.mirach.model.trust.Grant;
+import io.mirach.model.trust.Trust;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.BiPredicate;
+import java.util.stream.Stream;
+
+/**
+ * Who has access to a cluster, and how more get it. It lies beside the map, from level 3 on.
+ * Immutable and pure; a change that is refused fails with a MirachException.
+ *
+ * @param invitations by the digest of a code's secret
+ * @param certificates the newest of each machine, by the digest of its key
+ */
+public record Security(
+        Trust trust,
+        Authority authority,
+        Map<String, Invitation> invitations,
+        Map<String, Issued> certificates) {
+    /** The name that {@link #revoke} has for one key, token or code. */
+    public static final String BY_ID = "id";
+
+    // The trust travels whole, compressed, in one frame.
+    private static final int MAX_TRUST_BYTES = 900_000;
+    private static final int BYTES_PER_GRANT = 60;
+    private static final int MAX_INVITATIONS = 2000;
+
+    /**
+     * @param authority see {@link Authority#id}
+     */
+    public record Issued(String authority, long expiresAtMs) {}
+
+    public Security {
+        invitations = ClusterImage.shared(invitations);
+        certificates = ClusterImage.shared(certificates);
+    }
+
+    /** The first, which trusts these nodes. */
+    public static Security of(
+            UUID clusterId, boolean closed, Authority authority, Map<String, Grant> nodes) {
+        return new Security(
+                new Trust(1, clusterId, closed, authority.certificates(), nodes),
+                authority,
+                Map.of(),
+                Map.of());
+    }
+
+    private Security with(Trust next) {
+        return new Security(
+                next,
+                authority,
+                invitations,
+                kept(certificates, (digest, issued) -> next.grants().containsKey(digest)));
+    }
+
+    private Security keeping(BiPredicate<String, Invitation> chosen) {
+        return new Security(trust, authority, kept(invitations, chosen), certificates);
+    }
+
+    private Security with(String secretDigest, Invitation invitation) {
+        return new Security(
+                trust,
+                authority,
+                ClusterImage.shared(invitations).plus(secretDigest, invitation),
+                certificates);
+    }
+
+    private static <V> Map<String, V> kept(Map<String, V> all, BiPredicate<String, V> chosen) {
+        return ClusterImage.shared(all)
+                .minusAll(
+                        all.entrySet().stream()
+                                .filter(each -> !chosen.test(each.getKey(), each.getValue()))
+                                .map(Map.Entry::getKey)
+                                .toList());
+    }
+
+    private Security withoutExpired(long nowMs) {
+        return with(trust.without((digest, grant) -> grant.hasExpired(nowMs)))
+                .keeping((digest, code) -> code.expiresAtMs() > nowMs);
+    }
+
+    Security withClosed(boolean closed) {
+        return with(trust.withClosed(closed));
+    }
+
+    Security with(Authority next) {
+        return next.equals(authority)
+                ? this
+                : new Security(
+                        trust.withAuthority(next.certificates()), next, invitations, certificates);
+    }
+
+    Security certified(String digest, Issued issued) {
+        return trust.ofKey(digest).isEmpty()
+                ? this
+                : new Security(
+                        trust,
+                        authority,
+                        invitations,
+                        ClusterImage.shared(certificates).plus(digest, issued));
+    }
+
+    /** Without the codes that are not used yet. */
+    public Security withoutOpenCodes() {
+        return keeping((digest, code) -> !code.usedBy().isEmpty());
+    }
+
+    public Security invite(String secretDigest, Invitation invitation) {
+        if (invitations.containsKey(secretDigest)) {
+            return this;
+        }
+        Security now = withoutExpired(invitation.madeAtMs());
+        now.requireFree(invitation.grant(), invitation.replace(), "");
+        if (now.invitations.size() >= MAX_INVITATIONS) {
+            throw new MirachException(
+                            ErrorCode.OVER_QUOTA,
+                            MAX_INVITATIONS + " codes were made in the last 24 h")
+                    .withRemedy("mirach access ls");
+        }
+        return now.with(secretDigest, invitation);
+    }
+
+    /** What a code gives. Fails with UNAUTHENTICATED unless that key or token may use it now. */
+    public Invitation invitation(String secretDigest, String digest, long nowMs) {
+        return Optional.ofNullable(invitations.get(secretDigest))
+                .filter(code -> code.expiresAtMs() > nowMs)
+                .filter(
+                        code ->
+                                code.usedBy().isEmpty()
+                                        || (code.usedBy().equals(digest)
+                                                && trust.grants().containsKey(digest)))
+                .orElseThrow(
+                        () ->
+                                new MirachException(
+                                                ErrorCode.UNAUTHENTICATED,
+                                                "this code is unknown, used, revoked or older than 24 h")
+                                        .withRemedy("ask an administrator for a new one"));
+    }
+
+    /**
+     * Gives what a code promises. The key or token that did so may repeat it.
+     *
+     * @param name that a machine has; empty for a user
+     */
+    public Security redeem(String secretDigest, String digest, String name, long nowMs) {
+        Invitation invitation = invitation(secretDigest, digest, nowMs);
+        if (!invitation.usedBy().isEmpty()) {
+            return this;
+        }
+        Grant promised = invitation.grant();
+        String expected = promised.role().isUser() ? "" : promised.name();
+        if (promised.role().isUser() != name.isEmpty()
+                || !(expected.isEmpty() || expected.equals(name))) {
+            throw new MirachException(
+                            ErrorCode.CONFLICT,
+                            "this code is for "
+                                    + promised.role().kind()
+                                    + " '"
+                                    + promised.name()
+                                    + "', not for '"
+                                    + name
+                                    + "'")
+                    .withRemedy("correct 'name' in the configuration, or get a code for this name");
+        }
+        return with(secretDigest, invitation.used(digest))
+                .grant(
+                        digest,
+                        invitation.grantAt(nowMs, name.isEmpty() ? promised.name() : name),
+                        invitation.replace(),
+                        nowMs);
+    }
+
+    /** Trusts a key or token. */
+    Security grant(String digest, Grant grant, boolean replace, long nowMs) {
+        Grant known = trust.grants().get(digest);
+        if (grant.equals(known)) {
+            return this;
+        }
+        if (known != null
+                && !(grant.role().isMachine() && known.isOf(grant.role().kind(), grant.name()))) {
+            throw new MirachException(ErrorCode.CONFLICT, "this key is another machine's")
+                    .withRemedy("give each machine a state-dir of its own, and copy none");
+        }
+        Security now = withoutExpired(nowMs);
+        now.requireFree(grant, replace, digest);
+        Trust next =
+                now.trust
+                        .without(
+                                (other, its) ->
+                                        grant.role().isMachine()
+                                                && its.isOf(grant.role().kind(), grant.name()))
+                        .with(digest, grant);
+        if (next.grants().values().stream().mapToLong(Security::bytesOf).sum() > MAX_TRUST_BYTES) {
+            throw new MirachException(
+                            ErrorCode.OVER_QUOTA,
+                            "the cluster has as many keys and tokens as it can hold")
+                    .withRemedy("see 'mirach access ls', and revoke some");
+        }
+        return now.with(next);
+    }
+
+    private static long bytesOf(Grant grant) {
+        return BYTES_PER_GRANT
+                + grant.name().getBytes(StandardCharsets.UTF_8).length
+                + Stream.concat(grant.projects().stream(), grant.hosts().stream())
+                        .mapToInt(String::length)
+                        .sum();
+    }
+
+    /** A machine has one key, and a user one role: an auditor is never an administrator too. */
+    private void requireFree(Grant grant, boolean replace, String ownDigest) {
+        String kind = grant.role().kind();
+        if (grant.role().isMachine()) {
+            if (!replace
+                    && trust.keyOf(grant.role(), grant.name())
+                            .filter(key -> !key.equals(ownDigest))
+                            .isPresent()) {
+                throw new MirachException(
+                                ErrorCode.CONFLICT,
+                                kind + " '" + grant.name() + "' has a key already")
+                        .withRemedy(
+                                "choose another name; or get a code with --replace, which ends that key");
+            }
+            return;
+        }
+        Stream.concat(
+                        trust.grants().values().stream(),
+                        invitations.values().stream()
+                                .filter(code -> code.usedBy().isEmpty())
+                                .map(Invitation::grant))
+                .filter(other -> other.isOf(kind, grant.name()))
+                .filter(
+                        other ->
+                                other.role() != grant.role()
+                                        || !other.projects().equals(grant.projects()))
+                .findFirst()
+                .ifPresent(
+                        other -> {
+                            throw new MirachException(
+                                            ErrorCode.CONFLICT,
+                                            ("user '"
+                                                            + grant.name()
+                                                            + "' is "
+                                                            + other.role().word()
+                                                            + " "
+                                                            + String.join(",", other.projects()))
+                                                    .strip())
+                                    .withRemedy(
+                                            "a user has one role; first: mirach access revoke user "
+                                                    + grant.name());
+                        });
+    }
+
+    /**
+     * Without the keys, tokens and codes of a name. Equal to this one if there are none.
+     *
+     * @param kind see {@link Role#kind}, or {@link #BY_ID}
+     */
+    public Security revoke(String kind, String name) {
+        BiPredicate<String, Grant> meant =
+                (digest, grant) ->
+                        kind.equals(BY_ID)
+                                ? Trust.idOf(digest).equals(name)
+                                : grant.isOf(kind, name);
+        return with(trust.without(meant))
+                .keeping((digest, code) -> !meant.test(digest, code.grant()));
+    }
+}

@@ -1,0 +1,94 @@
+package io.mirach.server.metadata;
+
+import io.mirach.model.trust.AuditRecord;
+import io.mirach.model.trust.Trust;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import org.pcollections.TreePMap;
+
+/**
+ * The records of {@link Security} and {@link AuditLog}, from level 3 on:
+ *
+ * <pre>
+ * trust  authority  invitation/DIGEST  certificate/DIGEST  audit/NUMBER  audit-delivered
+ * </pre>
+ *
+ * An instance gathers them as they are read. Confined to one thread.
+ */
+final class SecurityRecords {
+    private static final String TRUST = "trust";
+    private static final String AUTHORITY = "authority";
+    private static final String INVITATION = "invitation";
+    private static final String CERTIFICATE = "certificate";
+    private static final String AUDIT = "audit";
+    private static final String DELIVERED = "audit-delivered";
+
+    private Optional<Trust> trust = Optional.empty();
+    private Optional<Authority> authority = Optional.empty();
+    private final Map<String, Invitation> invitations = new HashMap<>();
+    private final Map<String, Security.Issued> certificates = new HashMap<>();
+    private TreePMap<Long, AuditRecord> audit = TreePMap.empty();
+    private long delivered;
+
+    static void between(MetaState from, MetaState to, MetaRecords.Changes changes) {
+        if (!from.security().equals(to.security())) {
+            Optional<Security> before = from.security();
+            Security now = to.security().orElseThrow();
+            if (!before.map(Security::trust).equals(Optional.of(now.trust()))) {
+                changes.put(TRUST, now.trust());
+                changes.put(AUTHORITY, now.authority());
+            }
+            changes.between(
+                    INVITATION,
+                    before.map(Security::invitations).orElse(Map.of()),
+                    now.invitations());
+            changes.between(
+                    CERTIFICATE,
+                    before.map(Security::certificates).orElse(Map.of()),
+                    now.certificates());
+        }
+        AuditLog old = from.audit();
+        AuditLog log = to.audit();
+        log.after(old.newest())
+                .forEach(record -> changes.put(AUDIT + "/" + record.number(), record));
+        for (long number = old.oldest();
+                number < log.oldest() && number <= old.newest();
+                number++) {
+            changes.deletes().add(AUDIT + "/" + number);
+        }
+        if (log.delivered() != old.delivered()) {
+            changes.put(DELIVERED, log.delivered());
+        }
+    }
+
+    /** False if the record is none of these. */
+    boolean add(String[] key, byte[] value) {
+        switch (key[0]) {
+            case TRUST -> trust = Optional.of(MetaRecords.read(value, Trust.class));
+            case AUTHORITY -> authority = Optional.of(MetaRecords.read(value, Authority.class));
+            case INVITATION -> invitations.put(key[1], MetaRecords.read(value, Invitation.class));
+            case CERTIFICATE ->
+                    certificates.put(key[1], MetaRecords.read(value, Security.Issued.class));
+            case AUDIT ->
+                    audit =
+                            audit.plus(
+                                    Long.valueOf(key[1]),
+                                    MetaRecords.read(value, AuditRecord.class));
+            case DELIVERED -> delivered = MetaRecords.read(value, Long.class);
+            default -> {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    Optional<Security> security() {
+        return trust.map(
+                known -> new Security(known, authority.orElseThrow(), invitations, certificates));
+    }
+
+    AuditLog audit() {
+        return new AuditLog(audit, delivered);
+    }
+}

@@ -1,0 +1,145 @@
+package io.mirach.server.metadata;
+
+import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
+import io.mirach.model.trust.Grant;
+import io.mirach.model.trust.Trust;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+
+/** Changes of who has access. The map's version stays as it is. */
+public sealed interface TrustCommand extends MetaCommand {
+    @Override
+    default int level() {
+        return ClusterLevel.TRUST;
+    }
+
+    /** The next state; fails with a MirachException to refuse. */
+    Security change(Security before);
+
+    @Override
+    default MetaTransition apply(MetaState state, ClusterImage image) {
+        if (state.security().isEmpty()) {
+            return MetaTransition.refuse(
+                    state,
+                    ErrorCode.CONFLICT,
+                    "the cluster is not secured",
+                    "mirach cluster secure");
+        }
+        try {
+            return to(state, change(state.security().get()));
+        } catch (MirachException e) {
+            return MetaTransition.refuse(state, e.code(), e.getMessage(), e.remedy());
+        }
+    }
+
+    /** The reply's id is the version of the trust. */
+    private static MetaTransition to(MetaState state, Security next) {
+        return new MetaTransition(
+                state.with(next), MetaReply.ok(state.version(), next.trust().version()));
+    }
+
+    /** The cluster gets its CA, and trusts its nodes' keys. */
+    record Secure(Security first) implements TrustCommand {
+        @Override
+        public Security change(Security before) {
+            if (!before.authority().equals(first.authority())) {
+                throw new MirachException(ErrorCode.CONFLICT, "the cluster is secured already");
+            }
+            return before;
+        }
+
+        @Override
+        public MetaTransition apply(MetaState state, ClusterImage image) {
+            return state.security().isEmpty()
+                    ? to(state, first)
+                    : TrustCommand.super.apply(state, image);
+        }
+
+        @Override
+        public String described() {
+            return "secure with " + first.authority();
+        }
+    }
+
+    record SetClosed(boolean closed) implements TrustCommand {
+        @Override
+        public Security change(Security before) {
+            return before.withClosed(closed);
+        }
+    }
+
+    record Invite(String secretDigest, Invitation invitation) implements TrustCommand {
+        @Override
+        public Security change(Security before) {
+            return before.invite(secretDigest, invitation);
+        }
+
+        @Override
+        public String described() {
+            return "code "
+                    + Trust.idOf(secretDigest)
+                    + " for "
+                    + TrustCommand.described(invitation.grant());
+        }
+    }
+
+    /** See {@link Security#redeem}. */
+    record Redeem(String secretDigest, String digest, String name, long nowMs)
+            implements TrustCommand {
+        @Override
+        public Security change(Security before) {
+            return before.redeem(secretDigest, digest, name, nowMs);
+        }
+
+        @Override
+        public String described() {
+            return "code " + Trust.idOf(secretDigest) + " is used by " + Trust.idOf(digest);
+        }
+    }
+
+    record AddToken(String digest, Grant grant, long nowMs) implements TrustCommand {
+        @Override
+        public Security change(Security before) {
+            return before.grant(digest, grant, false, nowMs);
+        }
+
+        @Override
+        public String described() {
+            return "token " + Trust.idOf(digest) + " for " + TrustCommand.described(grant);
+        }
+    }
+
+    /** See {@link Security#revoke}. */
+    record Revoke(String kind, String name) implements TrustCommand {
+        @Override
+        public Security change(Security before) {
+            return before.revoke(kind, name);
+        }
+    }
+
+    record Rotate(Authority authority) implements TrustCommand {
+        @Override
+        public Security change(Security before) {
+            return before.with(authority);
+        }
+
+        @Override
+        public String described() {
+            return "rotate to " + authority;
+        }
+    }
+
+    /** A machine is given a certificate. */
+    record Certified(String digest, Security.Issued issued) implements TrustCommand {
+        @Override
+        public Security change(Security before) {
+            return before.certified(digest, issued);
+        }
+    }
+
+    private static String described(Grant grant) {
+        return (grant.role().word() + " " + grant.name() + " " + String.join(",", grant.projects()))
+                .strip();
+    }
+}

@@ -1,0 +1,93 @@
+package io.mirach.server.node;
+
+import io.mirach.client.TrustFollower;
+import io.mirach.client.transport.EventLoops;
+import io.mirach.model.trust.AuditEvent;
+import io.mirach.protocol.Opcode;
+import io.mirach.server.cluster.MetaGroup;
+import io.mirach.server.metadata.AuditCommand;
+import io.mirach.server.metadata.AuditLog;
+import io.mirach.server.security.AuditFeed;
+import io.mirach.server.security.TrustService;
+import io.mirach.server.security.VolumeGuard;
+import io.mirach.server.transport.RequestHandler;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+
+/** What a member of a cluster runs for its security. Wiring only. Thread-safe. */
+final class SecurityServices implements AutoCloseable {
+    private static final Duration NOTE_DEADLINE = Duration.ofSeconds(30);
+
+    private final NodeSecurity own;
+    private final MetaGroup meta;
+    private final TrustService service;
+    private final VolumeGuard guard;
+    private final TrustFollower follower;
+    private final Optional<AuditFeed> feed;
+
+    SecurityServices(
+            NodeConfig config,
+            ClusterLinks links,
+            MetaGroup meta,
+            MemberThreads threads,
+            EventLoops loops) {
+        this.own = links.security();
+        this.meta = meta;
+        this.service =
+                new TrustService(
+                        own.authenticator(), meta, links.map(), threads.keys, Clock.systemUTC());
+        this.guard =
+                new VolumeGuard(
+                        links.map(),
+                        meta,
+                        links.addresses(),
+                        links.connections(),
+                        own.authenticator(),
+                        loops.group());
+        this.follower =
+                new TrustFollower(
+                        own.keyring(),
+                        links.connections(),
+                        () -> TrustFollower.addressesIn(links.addresses().image()),
+                        (request, deadline) -> meta.call(Opcode.CERTIFY, request, deadline),
+                        own.hosts());
+        this.feed =
+                config.security()
+                        .auditSyslog()
+                        .map(daemon -> new AuditFeed(daemon, config.name(), meta));
+    }
+
+    Map<Opcode, RequestHandler> handlers() {
+        return service.handlers();
+    }
+
+    RequestHandler guarded(Opcode opcode, RequestHandler handler) {
+        return guard.guarded(opcode, handler);
+    }
+
+    void start(ScheduledExecutorService thread) {
+        follower.start();
+        feed.ifPresent(AuditFeed::start);
+        if (own.keyring().folder().isPresent()) {
+            thread.scheduleWithFixedDelay(this::logRefusals, 1, 1, TimeUnit.SECONDS);
+        }
+    }
+
+    private void logRefusals() {
+        List<AuditEvent> events = own.refusals().tick();
+        if (!events.isEmpty() && own.keyring().trust().isPresent()) {
+            meta.change(new AuditCommand.Noted(events, AuditLog.KEPT), NOTE_DEADLINE);
+        }
+    }
+
+    @Override
+    public void close() {
+        follower.close();
+        feed.ifPresent(AuditFeed::close);
+    }
+}

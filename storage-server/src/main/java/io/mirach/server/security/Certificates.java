@@ -1,0 +1,315 @@
+package io.mirach.server.security;
+
+import io.mirach.model.trust.Grant;
+import io.mirach.model.trust.Sha256;
+import io.mirach.model.trust.Trust;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import io.mirach.server.metadata.Authority;
+import io.mirach.tls.Pem;
+import java.io.IOException;
+import java.io.StringReader;
+import java.math.BigInteger;
+import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
+import java.security.KeyPair;
+import java.security.PrivateKey;
+import java.security.PublicKey;
+import java.security.SecureRandom;
+import java.security.cert.X509Certificate;
+import java.security.interfaces.RSAKey;
+import java.security.spec.PKCS8EncodedKeySpec;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Date;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import org.bouncycastle.asn1.ASN1OctetString;
+import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
+import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x500.X500NameBuilder;
+import org.bouncycastle.asn1.x500.style.BCStyle;
+import org.bouncycastle.asn1.x509.AuthorityKeyIdentifier;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
+import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.asn1.x509.SubjectKeyIdentifier;
+import org.bouncycastle.cert.CertIOException;
+import org.bouncycastle.cert.X509v3CertificateBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.openssl.PEMKeyPair;
+import org.bouncycastle.openssl.PEMParser;
+import org.bouncycastle.operator.OperatorCreationException;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.bouncycastle.util.IPAddress;
+
+/** Makes CAs, and issues certificates by them. The only user of Bouncy Castle. */
+public final class Certificates {
+    private static final Duration CA_LIFE = Duration.ofDays(25 * 365);
+    private static final Duration LIFE = Duration.ofDays(90);
+    // Clocks differ.
+    private static final Duration BACKDATED = Duration.ofHours(1);
+    private static final int SERIAL_BITS = 127;
+    private static final int MAX_COMMON_NAME = 64;
+    private static final int CERTIFICATE_SIGNING = 5;
+
+    private Certificates() {}
+
+    /**
+     * A new CA of the cluster's own.
+     *
+     * @param before the one that it replaces. That one vouches for it for 90 days, so that clients
+     *     go on until they have the new one.
+     */
+    public static Authority newAuthority(UUID clusterId, Optional<Authority> before, Instant now) {
+        KeyPair key = Pem.newKey();
+        X500Name name =
+                name(
+                        "Mirach CA " + Trust.idOf(Sha256.ofKey(key.getPublic())),
+                        clusterId.toString());
+        List<X509Certificate> chain = new ArrayList<>();
+        before.ifPresent(
+                old -> {
+                    chain.add(authority(name, key.getPublic(), Signer.of(old), now, LIFE));
+                    Pem.certificates(old.chain()).stream()
+                            .filter(link -> link.getNotAfter().toInstant().isAfter(now))
+                            .limit(4)
+                            .forEach(chain::add);
+                });
+        Signer itself = new Signer(name, key.getPublic(), key.getPrivate());
+        return new Authority(
+                Pem.of(authority(name, key.getPublic(), itself, now, CA_LIFE)),
+                Pem.of(chain),
+                Pem.of(key.getPrivate()));
+    }
+
+    /** An issuing CA of the operator's. Fails with INVALID_ARGUMENT if it could not issue. */
+    public static Authority imported(String certificates, String privateKey, Instant now) {
+        try {
+            List<X509Certificate> chain = Pem.certificates(certificates);
+            if (chain.isEmpty()
+                    || chain.get(0).getBasicConstraints() < 0
+                    || (chain.get(0).getKeyUsage() != null
+                            && !chain.get(0).getKeyUsage()[CERTIFICATE_SIGNING])) {
+                throw new IllegalArgumentException(
+                        "the first certificate must be that of a CA, in PEM");
+            }
+            for (int i = 0; i < chain.size(); i++) {
+                chain.get(i).checkValidity(Date.from(now));
+                if (i > 0) {
+                    chain.get(i - 1).verify(chain.get(i).getPublicKey());
+                }
+            }
+            Authority authority =
+                    new Authority(Pem.of(chain), Pem.of(chain), Pem.of(privateKey(privateKey)));
+            Pem.certificates(
+                            issue(
+                                    authority,
+                                    new UUID(0, 0),
+                                    Grant.ofNode("trial"),
+                                    Pem.newKey().getPublic(),
+                                    List.of(),
+                                    now))
+                    .get(0)
+                    .verify(chain.get(0).getPublicKey());
+            return authority;
+        } catch (GeneralSecurityException e) {
+            throw unfit(
+                    "a certificate is not valid now, is out of order, or is not for that key", e);
+        } catch (IllegalArgumentException | IllegalStateException e) {
+            throw unfit(e.getMessage(), e);
+        }
+    }
+
+    private static MirachException unfit(String why, Exception cause) {
+        return new MirachException(
+                ErrorCode.INVALID_ARGUMENT, "this CA cannot be used: " + why, cause);
+    }
+
+    /** In any of the forms that openssl writes without a password. */
+    private static PrivateKey privateKey(String pem) {
+        try (PEMParser parser = new PEMParser(new StringReader(pem.replace("\uFEFF", "")))) {
+            for (Object read = parser.readObject(); read != null; read = parser.readObject()) {
+                Object info = read instanceof PEMKeyPair pair ? pair.getPrivateKeyInfo() : read;
+                if (info instanceof PrivateKeyInfo key) {
+                    boolean rsa =
+                            key.getPrivateKeyAlgorithm()
+                                    .getAlgorithm()
+                                    .equals(PKCSObjectIdentifiers.rsaEncryption);
+                    return KeyFactory.getInstance(rsa ? "RSA" : "EC")
+                            .generatePrivate(new PKCS8EncodedKeySpec(key.getEncoded()));
+                }
+            }
+        } catch (IOException | GeneralSecurityException e) {
+            throw new IllegalArgumentException("the key is damaged, or neither RSA nor EC", e);
+        }
+        throw new IllegalArgumentException("the key must be in PEM, without a password");
+    }
+
+    /** A machine's certificate and what follows it in a handshake, in PEM. */
+    public static String issue(
+            Authority authority,
+            UUID clusterId,
+            Grant grant,
+            PublicKey key,
+            List<String> hosts,
+            Instant now) {
+        List<GeneralName> names = new ArrayList<>();
+        names.add(
+                new GeneralName(
+                        GeneralName.uniformResourceIdentifier,
+                        "mirach://" + clusterId + "/" + grant.role().word() + "/" + grant.name()));
+        hosts.stream()
+                .distinct()
+                .map(
+                        host ->
+                                new GeneralName(
+                                        IPAddress.isValid(host)
+                                                ? GeneralName.iPAddress
+                                                : GeneralName.dNSName,
+                                        host))
+                .forEach(names::add);
+        // No host name there: clients that find none among the other names would take it for one.
+        X500Name subject = name(grant.role().word() + " " + grant.name(), clusterId.toString());
+        X509Certificate issued =
+                sign(
+                        subject,
+                        key,
+                        Signer.of(authority),
+                        now,
+                        LIFE,
+                        builder ->
+                                builder.addExtension(
+                                                Extension.basicConstraints,
+                                                true,
+                                                new BasicConstraints(false))
+                                        .addExtension(
+                                                Extension.keyUsage,
+                                                true,
+                                                new KeyUsage(KeyUsage.digitalSignature))
+                                        .addExtension(
+                                                Extension.extendedKeyUsage,
+                                                false,
+                                                new ExtendedKeyUsage(
+                                                        new KeyPurposeId[] {
+                                                            KeyPurposeId.id_kp_serverAuth,
+                                                            KeyPurposeId.id_kp_clientAuth
+                                                        }))
+                                        .addExtension(
+                                                Extension.subjectAlternativeName,
+                                                false,
+                                                new GeneralNames(
+                                                        names.toArray(GeneralName[]::new))));
+        return Pem.of(issued)
+                + Pem.of(
+                        Pem.certificates(authority.chain()).stream()
+                                .filter(link -> link.getNotAfter().toInstant().isAfter(now))
+                                .toList());
+    }
+
+    /** Carries a node's key in handshakes until a CA has signed for it. In PEM. */
+    public static String selfSigned(String node, KeyPair key, Instant now) {
+        X500Name name = name("node " + node, "not certified");
+        return Pem.of(
+                sign(
+                        name,
+                        key.getPublic(),
+                        new Signer(name, key.getPublic(), key.getPrivate()),
+                        now,
+                        LIFE,
+                        builder -> {}));
+    }
+
+    private record Signer(X500Name name, SubjectKeyIdentifier keyId, PrivateKey key) {
+        Signer(X500Name name, PublicKey publicKey, PrivateKey key) {
+            this(name, idOf(publicKey), key);
+        }
+
+        static Signer of(Authority authority) {
+            X509Certificate issuing = Pem.certificates(authority.certificates()).get(0);
+            byte[] ownId = issuing.getExtensionValue(Extension.subjectKeyIdentifier.getId());
+            return new Signer(
+                    X500Name.getInstance(issuing.getSubjectX500Principal().getEncoded()),
+                    ownId == null
+                            ? idOf(issuing.getPublicKey())
+                            : SubjectKeyIdentifier.getInstance(
+                                    ASN1OctetString.getInstance(ownId).getOctets()),
+                    privateKey(authority.privateKey()));
+        }
+    }
+
+    private interface Extensions {
+        void addTo(X509v3CertificateBuilder builder) throws CertIOException;
+    }
+
+    private static X509Certificate authority(
+            X500Name name, PublicKey key, Signer signer, Instant now, Duration life) {
+        return sign(
+                name,
+                key,
+                signer,
+                now,
+                life,
+                builder ->
+                        builder.addExtension(
+                                        Extension.basicConstraints,
+                                        true,
+                                        new BasicConstraints(true))
+                                .addExtension(
+                                        Extension.keyUsage,
+                                        true,
+                                        new KeyUsage(KeyUsage.keyCertSign)));
+    }
+
+    private static X509Certificate sign(
+            X500Name subject,
+            PublicKey key,
+            Signer signer,
+            Instant now,
+            Duration life,
+            Extensions extensions) {
+        X509v3CertificateBuilder builder =
+                new JcaX509v3CertificateBuilder(
+                        signer.name(),
+                        new BigInteger(SERIAL_BITS, new SecureRandom()).add(BigInteger.ONE),
+                        Date.from(now.minus(BACKDATED)),
+                        Date.from(now.plus(life)),
+                        subject,
+                        key);
+        try {
+            extensions.addTo(builder);
+            builder.addExtension(Extension.subjectKeyIdentifier, false, idOf(key))
+                    .addExtension(
+                            Extension.authorityKeyIdentifier,
+                            false,
+                            new AuthorityKeyIdentifier(signer.keyId().getKeyIdentifier()));
+            String algorithm = signer.key() instanceof RSAKey ? "SHA256withRSA" : "SHA256withECDSA";
+            return new JcaX509CertificateConverter()
+                    .getCertificate(
+                            builder.build(
+                                    new JcaContentSignerBuilder(algorithm).build(signer.key())));
+        } catch (CertIOException | OperatorCreationException | GeneralSecurityException e) {
+            throw new IllegalStateException("cannot sign a certificate", e);
+        }
+    }
+
+    private static SubjectKeyIdentifier idOf(PublicKey key) {
+        return new SubjectKeyIdentifier(HexFormat.of().parseHex(Sha256.ofKey(key), 0, 40));
+    }
+
+    private static X500Name name(String common, String unit) {
+        return new X500NameBuilder()
+                .addRDN(BCStyle.OU, unit)
+                .addRDN(BCStyle.CN, common.substring(0, Math.min(MAX_COMMON_NAME, common.length())))
+                .build();
+    }
+}

@@ -1,0 +1,389 @@
+package io.mirach.server.security;
+
+import static io.mirach.server.security.ClosedCluster.codeOf;
+import static io.mirach.server.security.ClosedCluster.done;
+import static io.mirach.server.security.ClosedCluster.read;
+import static io.mirach.server.security.ClosedCluster.write;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.mirach.admin.AdminClient;
+import io.mirach.admin.CloneRequest;
+import io.mirach.admin.CreateSnapshotRequest;
+import io.mirach.admin.CreateSnapshotSetRequest;
+import io.mirach.admin.CreateVolumeRequest;
+import io.mirach.admin.ExportRequest;
+import io.mirach.admin.GatewayView;
+import io.mirach.admin.ProjectView;
+import io.mirach.admin.VolumeView;
+import io.mirach.admin.access.AccessClient;
+import io.mirach.client.AttachOptions;
+import io.mirach.client.AttachedVolume;
+import io.mirach.client.MirachClient;
+import io.mirach.client.transport.NodeAddress;
+import io.mirach.model.Attachment;
+import io.mirach.model.BlockRange;
+import io.mirach.model.ClusterImage;
+import io.mirach.model.Gateway;
+import io.mirach.model.LayerId;
+import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Project;
+import io.mirach.model.Slot;
+import io.mirach.model.SnapshotName;
+import io.mirach.model.Volume;
+import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeLabels;
+import io.mirach.model.trust.Role;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.Opcode;
+import io.mirach.protocol.cluster.GetMap;
+import io.mirach.protocol.cluster.MapScope;
+import io.mirach.protocol.data.BlockStatusRequest;
+import io.mirach.protocol.data.BlockStatusRequestCodec;
+import io.mirach.protocol.data.ReadRequest;
+import io.mirach.protocol.data.ReadRequestCodec;
+import io.mirach.protocol.data.WriteIdentity;
+import io.mirach.protocol.data.ZeroRequest;
+import io.mirach.protocol.data.ZeroRequestCodec;
+import io.mirach.server.NodeCaller;
+import io.mirach.server.node.NodeConfig;
+import io.mirach.tls.Credentials;
+import io.netty.buffer.ByteBufAllocator;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.assertj.core.api.ThrowableAssert;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Who may do what in a closed cluster. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class PermissionsIT {
+    private static final Path PAGE = Path.of("../docs/permissions.md");
+    private static final long SIZE = 1 << 20;
+
+    private ClosedCluster cluster;
+
+    @BeforeAll
+    void start(@TempDir Path folder) throws IOException {
+        cluster = new ClosedCluster(folder, 3, Optional.empty());
+        for (String project : List.of("red", "blue")) {
+            cluster.admin()
+                    .setProject(
+                            project,
+                            new Project.QuotaChange(
+                                    Optional.empty(), Optional.empty(), Optional.empty()));
+        }
+    }
+
+    @AfterAll
+    void stop() {
+        cluster.close();
+    }
+
+    private VolumeView create(AdminClient client, String name, String project) {
+        return client.createVolume(
+                new CreateVolumeRequest(name, SIZE, 0, false, new VolumeLabels(project, Map.of())));
+    }
+
+    @Test
+    void theManualHasWhatEveryRouteAndOpcodeAnswersToEveryCaller() throws Exception {
+        String seen = new PermissionTable(cluster).text();
+        Path own =
+                Files.writeString(
+                        Files.createDirectories(Path.of("target")).resolve("permissions.md"), seen);
+        assertThat(Files.readString(PAGE))
+                .as("if that is meant, take the tables from %s", own)
+                .endsWith(seen);
+    }
+
+    @Test
+    void aTenantSeesAndTouchesItsOwnProjectAlone() throws Exception {
+        AdminClient red = cluster.as(cluster.user(Role.PROJECT_ADMIN, "rita", "red"));
+        AdminClient blue = cluster.as(cluster.user(Role.PROJECT_USER, "ben", "blue"));
+        assertThat(create(red, "red-db", VolumeLabels.DEFAULT_PROJECT).labels().project())
+                .isEqualTo("red");
+        create(blue, "blue-db", "blue");
+        create(blue, "blue-old", "blue");
+        blue.createSnapshot("blue-db", new CreateSnapshotRequest("night"));
+        blue.trashVolume("blue-old", false);
+        red.cloneVolume("red-db", new CloneRequest("red-copy", Optional.empty(), Optional.empty()));
+
+        assertThat(red.volumes())
+                .extracting(VolumeView::name)
+                .containsExactly("red-copy", "red-db");
+        assertThat(red.snapshots()).isEmpty();
+        assertThat(red.trash()).isEmpty();
+        assertThat(red.projects()).extracting(ProjectView::name).containsExactly("red");
+        red.emptyTrash();
+        assertThat(blue.trash()).hasSize(1);
+        for (ThrowableAssert.ThrowingCallable call :
+                List.<ThrowableAssert.ThrowingCallable>of(
+                        () -> red.volume("blue-db"),
+                        () -> red.deleteVolume("blue-db", true),
+                        () -> red.purgeVolume("blue-old", Optional.empty()),
+                        () -> red.deleteSnapshot(new SnapshotName("blue-db", "night")),
+                        () ->
+                                red.createSnapshots(
+                                        new CreateSnapshotSetRequest(
+                                                List.of("red-db@x", "blue-db@x"))),
+                        () ->
+                                red.cloneVolume(
+                                        "blue-db",
+                                        new CloneRequest(
+                                                "loot", Optional.of("night"), Optional.empty())))) {
+            assertThat(codeOf(call)).isEqualTo(ErrorCode.NO_SUCH_VOLUME);
+        }
+        assertThat(codeOf(() -> create(red, "cuckoo", "blue")))
+                .isEqualTo(ErrorCode.NO_SUCH_PROJECT);
+        assertThat(codeOf(() -> blue.deleteVolume("blue-db", true)))
+                .as("past the trash")
+                .isEqualTo(ErrorCode.FORBIDDEN);
+
+        MirachClient client = cluster.client("transfer", red.credentials());
+        assertThat(done(client.newestImage(MapScope.ofPage(""))).volumes().values())
+                .extracting(Volume::name)
+                .containsOnly("red-copy", "red-db");
+        assertThat(codeOf(() -> done(client.attach("blue-db", Attachment.Mode.READ_ONLY))))
+                .isEqualTo(ErrorCode.NO_SUCH_VOLUME);
+        AttachedVolume own = done(client.attach("red-db", Attachment.Mode.READ_WRITE));
+        write(own, 0, 7);
+        assertThat(read(own, 0)).isEqualTo(7);
+        assertThat(blue.attachments()).isEmpty();
+        Credentials key = cluster.gateway("red-host", "red");
+        done(
+                cluster.client("red-host", key)
+                        .registerGateway(new Gateway("red-host", "host", List.of())));
+        assertThat(red.gateways()).extracting(GatewayView::name).containsExactly("red-host");
+        assertThat(blue.gateways()).isEmpty();
+        assertThat(
+                        codeOf(
+                                () ->
+                                        blue.export(
+                                                "blue-db",
+                                                new ExportRequest(
+                                                        Optional.of("red-host"),
+                                                        Attachment.Mode.READ_ONLY,
+                                                        false,
+                                                        Optional.empty()))))
+                .isEqualTo(ErrorCode.NO_SUCH_GATEWAY);
+        assertThat(new AccessClient(red).audit().flatMap(List::stream))
+                .isNotEmpty()
+                .allMatch(record -> record.event().project().equals("red"));
+    }
+
+    @Test
+    void aGatewayGetsAtNothingButWhatIsOrderedThere() throws Exception {
+        create(cluster.admin(), "mine", VolumeLabels.DEFAULT_PROJECT);
+        create(cluster.admin(), "theirs", VolumeLabels.DEFAULT_PROJECT);
+        MirachClient owner =
+                cluster.client("honest", cluster.gateway("honest", VolumeLabels.DEFAULT_PROJECT));
+        AttachedVolume held = done(owner.attach("theirs", Attachment.Mode.READ_WRITE));
+        write(held, 0, 1);
+        cluster.admin().createSnapshot("theirs", new CreateSnapshotRequest("secret"));
+        Volume theirs =
+                done(owner.newestImage(MapScope.TOPOLOGY)).volumeNamed("theirs").orElseThrow();
+
+        Credentials key = cluster.gateway("taken-over");
+        MirachClient thief = cluster.client("taken-over", key);
+        done(thief.registerGateway(new Gateway("taken-over", "host", List.of())));
+        cluster.admin()
+                .export(
+                        "mine",
+                        new ExportRequest(
+                                Optional.of("taken-over"),
+                                Attachment.Mode.READ_ONLY,
+                                false,
+                                Optional.empty()));
+        ClusterImage known =
+                done(
+                        thief.newestImage(
+                                MapScope.ofPage("").and(MapScope.ofIds(Set.of(theirs.id())))));
+        assertThat(known.volumes().values()).extracting(Volume::name).containsExactly("mine");
+        assertThat(
+                        codeOf(
+                                () ->
+                                        done(
+                                                thief.attach(
+                                                        "theirs",
+                                                        AttachOptions.forced(
+                                                                Attachment.Mode.READ_WRITE)))))
+                .isEqualTo(ErrorCode.NO_SUCH_VOLUME);
+        assertThat(codeOf(() -> done(thief.attach("mine", Attachment.Mode.READ_WRITE))))
+                .isEqualTo(ErrorCode.FORBIDDEN);
+        assertThat(
+                        codeOf(
+                                () ->
+                                        done(
+                                                thief.registerGateway(
+                                                        new Gateway("honest", "host", List.of())))))
+                .isEqualTo(ErrorCode.FORBIDDEN);
+        assertThat(read(done(thief.attach("mine", Attachment.Mode.READ_ONLY)), 0)).isZero();
+
+        PlacementGroupId group = theirs.slots().get(0);
+        LayerId snapshot = new LayerId(theirs.snapshots().get(0).id());
+        VolumeId mine = known.volumeNamed("mine").orElseThrow().id();
+        try (NodeCaller caller = new NodeCaller(known, key)) {
+            assertThat(
+                            readAs(
+                                    caller,
+                                    new ReadRequest(
+                                            group,
+                                            theirs.id(),
+                                            held.epoch(),
+                                            theirs.head(),
+                                            0,
+                                            1,
+                                            false)))
+                    .isEqualTo(ErrorCode.FORBIDDEN);
+            assertThat(
+                            readAs(
+                                    caller,
+                                    new ReadRequest(
+                                            group,
+                                            theirs.id(),
+                                            Optional.empty(),
+                                            snapshot,
+                                            0,
+                                            1,
+                                            false)))
+                    .isEqualTo(ErrorCode.FORBIDDEN);
+            assertThat(
+                            readAs(
+                                    caller,
+                                    new ReadRequest(
+                                            group, mine, Optional.empty(), snapshot, 0, 1, false)))
+                    .as("their snapshot under its own volume")
+                    .isEqualTo(ErrorCode.UNKNOWN_LAYER);
+            assertThat(
+                            readAs(
+                                    caller,
+                                    new ReadRequest(
+                                            group, mine, held.epoch(), theirs.head(), 0, 1, false)))
+                    .isEqualTo(ErrorCode.FENCED);
+            ZeroRequest zero =
+                    new ZeroRequest(
+                            group,
+                            new WriteIdentity(
+                                    theirs.id(), held.epoch(), new Slot(0), 2, 2, theirs.head()),
+                            0,
+                            ClosedCluster.BLOCK);
+            assertThat(
+                            codeOf(
+                                    () ->
+                                            done(
+                                                    caller.ask(
+                                                            Opcode.ZERO,
+                                                            () ->
+                                                                    ZeroRequestCodec.encode(
+                                                                            zero,
+                                                                            ByteBufAllocator
+                                                                                    .DEFAULT)))))
+                    .isEqualTo(ErrorCode.FORBIDDEN);
+            BlockStatusRequest diff =
+                    new BlockStatusRequest(
+                            group,
+                            mine,
+                            Optional.empty(),
+                            known.volumes().get(mine).head(),
+                            new BlockRange(0, 1),
+                            1,
+                            false,
+                            Optional.of(snapshot));
+            assertThat(
+                            codeOf(
+                                    () ->
+                                            done(
+                                                    caller.ask(
+                                                            Opcode.BLOCK_STATUS,
+                                                            () ->
+                                                                    BlockStatusRequestCodec.encode(
+                                                                            diff,
+                                                                            ByteBufAllocator
+                                                                                    .DEFAULT)))))
+                    .isEqualTo(ErrorCode.FORBIDDEN);
+            assertThat(codeOf(() -> done(caller.ask(Opcode.GET_MAP, GetMap.poll(0, 0)))))
+                    .isEqualTo(ErrorCode.FORBIDDEN);
+        }
+        assertThat(read(held, 0)).isEqualTo(1);
+        assertThat(read(done(owner.openSnapshot(new SnapshotName("theirs", "secret"))), 0))
+                .isEqualTo(1);
+        assertThat(key.keyring().trust().orElseThrow().grants().values())
+                .allMatch(grant -> grant.role() == Role.NODE);
+    }
+
+    private static ErrorCode readAs(NodeCaller caller, ReadRequest request) {
+        return codeOf(
+                () ->
+                        done(
+                                caller.ask(
+                                        Opcode.READ,
+                                        () ->
+                                                ReadRequestCodec.encode(
+                                                        request, ByteBufAllocator.DEFAULT))));
+    }
+
+    @Test
+    void aRevokedTokenLosesTheConnectionsThatItHas() throws Exception {
+        create(cluster.admin(), "shared", VolumeLabels.DEFAULT_PROJECT);
+        AttachedVolume volume =
+                done(
+                        cluster.client("transfer", cluster.user(Role.OPERATOR, "olga"))
+                                .attach("shared", Attachment.Mode.READ_WRITE));
+        write(volume, 0, 1);
+
+        cluster.access().revoke("user", "olga", false);
+
+        await().atMost(ClosedCluster.SOON)
+                .until(() -> codeOf(() -> read(volume, 0)), ErrorCode.UNAUTHENTICATED::equals);
+    }
+
+    @Test
+    void halfOpenHandshakesEndAndKeepNobodyOut() throws Exception {
+        create(cluster.admin(), "busy", VolumeLabels.DEFAULT_PROJECT);
+        Credentials key = cluster.gateway("late", VolumeLabels.DEFAULT_PROJECT);
+        NodeConfig node = cluster.nodes.config(0);
+        List<Socket> strangers = new ArrayList<>();
+        try {
+            for (NodeAddress port :
+                    List.of(node.nativeAddress(), node.httpAddress(), node.raftAddress())) {
+                for (int i = 0; i < 100; i++) {
+                    Socket socket =
+                            new Socket(
+                                    port.host(),
+                                    port.port(),
+                                    InetAddress.getByName("127.0.1." + (1 + i % 2)),
+                                    0);
+                    strangers.add(socket);
+                    socket.getOutputStream().write(new byte[] {0x16, 3, 1, 2});
+                }
+            }
+            write(
+                    done(cluster.client("late", key).attach("busy", Attachment.Mode.READ_WRITE)),
+                    0,
+                    1);
+            assertThat(cluster.nodes.admin(0).volume("busy").name()).isEqualTo("busy");
+            for (Socket socket : strangers) {
+                // Well before the 30 s after which Jetty ends idle connections by itself.
+                socket.setSoTimeout(25_000);
+                assertThat(socket.getInputStream().readAllBytes().length)
+                        .as("an alert at most")
+                        .isLessThan(32);
+            }
+        } finally {
+            for (Socket socket : strangers) {
+                socket.close();
+            }
+        }
+    }
+}

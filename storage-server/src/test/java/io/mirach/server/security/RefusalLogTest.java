@@ -1,0 +1,56 @@
+package io.mirach.server.security;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mirach.model.trust.AuditEvent;
+import io.mirach.model.trust.Caller;
+import io.mirach.model.trust.Role;
+import io.mirach.protocol.ErrorCode;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class RefusalLogTest {
+    private final RefusalLog log = new RefusalLog(() -> 1);
+
+    @Test
+    void strangersWhoNeverStopGetOneRecordAMinute() {
+        List<AuditEvent> events = new ArrayList<>();
+        for (int second = 0; second < 3600; second++) {
+            for (int host = 0; host < 20; host++) {
+                log.refused(
+                        Caller.stranger("10.0.0." + host),
+                        "GET /v1/volumes",
+                        ErrorCode.UNAUTHENTICATED);
+            }
+            events.addAll(log.tick());
+        }
+        assertThat(events).hasSizeBetween(60, 66);
+        assertThat(events.get(events.size() - 1).detail()).isEqualTo("the first of 1200 refusals");
+    }
+
+    @Test
+    void aUserIsNamedAtOnceAndBesideStrangers() {
+        log.refused(Caller.stranger("10.0.0.1"), "GET /", ErrorCode.UNAUTHENTICATED);
+        log.refused(
+                new Caller(Role.VIEWER, "vera", List.of(), "digest", "10.0.0.2"),
+                "DELETE /v1/volumes/db\n\033[2J",
+                ErrorCode.FORBIDDEN);
+
+        assertThat(log.tick())
+                .hasSize(2)
+                .last()
+                .isEqualTo(
+                        new AuditEvent(
+                                1,
+                                "vera",
+                                Role.VIEWER,
+                                "10.0.0.2",
+                                "DELETE /v1/volumes/db??[2J",
+                                "",
+                                "",
+                                "",
+                                "FORBIDDEN"));
+        assertThat(log.tick()).isEmpty();
+    }
+}
