@@ -54,11 +54,14 @@
     <!-- Integration tests wait for elections and leases most of the time. -->
     <mirach.it.forks>4</mirach.it.forks>
 
-    <!-- Flags of test JVMs. They end too soon for what C2 compiles to pay. -->
+    <!-- Flags of test JVMs. They end too soon for what C2 compiles to pay, and have no core for a collector.
+         Of a leaked buffer they tell where it was made: a stack trace for each access costs more than the tests. -->
     <mirach.test.jvm.args>
       -Djava.util.concurrent.ForkJoinPool.common.parallelism=2
       -Dio.netty.leakDetection.level=paranoid
+      -Dio.netty.leakDetection.targetRecords=0
       -XX:TieredStopAtLevel=1
+      -XX:+UseSerialGC
       -XX:MaxDirectMemorySize=512m
       -Xmx768m
     </mirach.test.jvm.args>
@@ -71,6 +74,7 @@
       -Djava.util.concurrent.ForkJoinPool.common.parallelism=2
       -Dio.netty.leakDetection.level=advanced
       -XX:TieredStopAtLevel=1
+      -XX:+UseSerialGC
       -XX:MaxDirectMemorySize=512m
       -Xmx768m
     </mirach.it.jvm.args>
