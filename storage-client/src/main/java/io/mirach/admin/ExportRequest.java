@@ -1,6 +1,8 @@
 package io.mirach.admin;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.Attachment;
+import io.mirach.model.Audience;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -12,17 +14,28 @@ import java.util.Optional;
  * @param force take the volume from whoever is in the way, at once; may be left out
  * @param migrationWindowMs let the present holder go on for so long beside it, for a live
  *     migration; may be left out
+ * @param audience who alone may open it; may be left out
  */
 public record ExportRequest(
         Optional<String> gateway,
         Attachment.Mode mode,
         Boolean force,
-        Optional<Long> migrationWindowMs) {
+        Optional<Long> migrationWindowMs,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Audience> audience) {
     public ExportRequest {
         Objects.requireNonNull(gateway, "gateway");
         mode = Objects.requireNonNullElse(mode, Attachment.Mode.READ_WRITE);
         force = Objects.requireNonNullElse(force, false);
         migrationWindowMs = Objects.requireNonNullElse(migrationWindowMs, Optional.empty());
+    }
+
+    /** For whoever reaches the gateway. */
+    public ExportRequest(
+            Optional<String> gateway,
+            Attachment.Mode mode,
+            Boolean force,
+            Optional<Long> migrationWindowMs) {
+        this(gateway, mode, force, migrationWindowMs, Optional.empty());
     }
 
     /** Refused if others are in the way. */

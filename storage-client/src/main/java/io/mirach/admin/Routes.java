@@ -59,6 +59,9 @@ public final class Routes {
     /** DELETE -> 204. */
     public static final String OWN_TOKEN = "/v1/tokens/own";
 
+    /** POST ClientRequest -> ClientView. */
+    public static final String CLIENTS = "/v1/clients";
+
     /** GET array of AccessView. */
     public static final String ACCESS = "/v1/access";
 
@@ -318,7 +321,7 @@ public final class Routes {
         return route.replace("{name}", encoded);
     }
 
-    /** {@link #ACCESS_OF} of a node, gateway, user or id. */
+    /** {@link #ACCESS_OF} of a node, gateway, client, user or id. */
     public static String revocation(String kind, String name, boolean force) {
         return ofNode(ACCESS_OF.replace("{kind}", kind), name) + (force ? "?force=true" : "");
     }

@@ -110,7 +110,7 @@ public final class ClusterChoice {
                             "no endpoint is given, and no dev cluster runs in "
                                     + context.devFolder())
                     .withRemedy(
-                            "log in by 'mirach login CODE', give --endpoint HOST:PORT, set MIRACH_ENDPOINT, or start a dev cluster with 'mirach dev'");
+                            "give --endpoint HOST:PORT, set MIRACH_ENDPOINT, log in by 'mirach login CODE', or start a dev cluster with 'mirach dev'");
         }
         return kept;
     }

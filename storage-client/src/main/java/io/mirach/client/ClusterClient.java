@@ -7,6 +7,7 @@ import io.mirach.client.transport.NodeConnections;
 import io.mirach.client.transport.RoundTrips;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Gateway;
 import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotName;
@@ -32,6 +33,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -326,10 +328,20 @@ final class ClusterClient implements MirachClient {
 
     @Override
     public CompletableFuture<Void> registerGateway(
-            Gateway gateway, List<EndedExport> ended, Optional<String> httpAddress) {
+            Gateway gateway,
+            List<EndedExport> ended,
+            Optional<String> httpAddress,
+            int plainClients) {
         return meta(
                         Opcode.REGISTER_GATEWAY,
-                        new RegisterGateway(gateway, ended, httpAddress),
+                        new RegisterGateway(
+                                gateway,
+                                ended,
+                                httpAddress,
+                                ClusterLevel.TOLD,
+                                plainClients == 0
+                                        ? OptionalInt.empty()
+                                        : OptionalInt.of(plainClients)),
                         REGISTER_TIMEOUT,
                         REGISTER_TIMEOUT)
                 .thenAccept(ByteBuf::release);

@@ -88,7 +88,7 @@ public interface MirachClient extends AutoCloseable {
 
     /** Announces a gateway; repeat every few seconds while it lives. */
     default CompletableFuture<Void> registerGateway(Gateway gateway) {
-        return registerGateway(gateway, List.of(), Optional.empty());
+        return registerGateway(gateway, List.of(), Optional.empty(), 0);
     }
 
     /**
@@ -96,9 +96,13 @@ public interface MirachClient extends AutoCloseable {
      *
      * @param ended the exports that were taken from the gateway, and why; for people
      * @param httpAddress {@code host:port} where it serves metrics, if it does
+     * @param plainClients how many NBD clients on other hosts it serves without TLS
      */
     CompletableFuture<Void> registerGateway(
-            Gateway gateway, List<EndedExport> ended, Optional<String> httpAddress);
+            Gateway gateway,
+            List<EndedExport> ended,
+            Optional<String> httpAddress,
+            int plainClients);
 
     /**
      * Ends without detaching: attachments stay live in the cluster until detached, resumed or

@@ -1,6 +1,7 @@
 package io.mirach.gateway;
 
 import io.mirach.client.transport.NodeAddress;
+import io.mirach.model.NbdUri;
 import io.mirach.nbd.NbdAddress;
 import io.mirach.protocol.HttpEndpoint;
 import java.io.IOException;
@@ -26,8 +27,9 @@ final class Advertising {
 
     /**
      * @param bound where it listens, with the real ports
+     * @param closed whether other hosts need TLS
      */
-    static List<String> uris(GatewayConfig config, List<NbdAddress> bound) {
+    static List<String> uris(GatewayConfig config, List<NbdAddress> bound, boolean closed) {
         List<NbdAddress> told = new ArrayList<>();
         for (NbdAddress address : bound) {
             if (!(address instanceof NbdAddress.Tcp listening)) {
@@ -45,7 +47,17 @@ final class Advertising {
                 .filter(named -> named.port() != 0)
                 .map(named -> new NbdAddress.Tcp(named.host(), named.port()))
                 .forEach(told::add);
-        return told.stream().map(NbdAddress::uri).distinct().toList();
+        return told.stream()
+                .map(
+                        address ->
+                                closed
+                                                && address instanceof NbdAddress.Tcp tcp
+                                                && !new NodeAddress(tcp.host(), tcp.port())
+                                                        .isLoopback()
+                                        ? NbdUri.withTls(address.uri())
+                                        : address.uri())
+                .distinct()
+                .toList();
     }
 
     /**

@@ -2,7 +2,9 @@ package io.mirach.gateway;
 
 import io.mirach.client.MirachClient;
 import io.mirach.model.Attachment;
+import io.mirach.model.Audience;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.Export;
 import io.mirach.model.SnapshotName;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
@@ -16,6 +18,7 @@ import io.mirach.protocol.MirachException;
 import io.mirach.protocol.cluster.EndedExport;
 import io.mirach.protocol.cluster.MapScope;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -105,6 +108,30 @@ final class GatewayExports implements ExportCatalog {
 
     private boolean isOrdered(ClusterImage image, VolumeId id) {
         return image.accessTo(id).exportAt(gateway).isPresent();
+    }
+
+    /** Empty for a volume that is not ordered here, or for anybody. */
+    Optional<Audience> audienceOf(String volume) {
+        ClusterImage image = client.image();
+        return image.volumeNamed(volume)
+                .flatMap(found -> image.accessTo(found.id()).exportAt(gateway))
+                .flatMap(Export::audience);
+    }
+
+    /** Of the volumes that are ordered here for an owner, by name. */
+    Map<String, String> owners(ClusterImage image) {
+        Map<String, String> owners = new HashMap<>();
+        for (VolumeAccess access : image.access().values()) {
+            access.exportAt(gateway)
+                    .flatMap(Export::audience)
+                    .flatMap(Audience::owner)
+                    .ifPresent(
+                            owner ->
+                                    image.volumes()
+                                            .find(access.volume())
+                                            .ifPresent(volume -> owners.put(volume.name(), owner)));
+        }
+        return owners;
     }
 
     private ServedVolume served(Volume volume) {

@@ -4,6 +4,7 @@ import io.mirach.client.MirachClient;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.config.HostName;
 import io.mirach.metrics.Metrics;
+import io.mirach.model.ClusterImage;
 import io.mirach.model.Gateway;
 import io.mirach.model.trust.Trust;
 import io.mirach.nbd.NbdAddress;
@@ -41,6 +42,10 @@ final class GatewayProcess implements AutoCloseable {
     private final GatewayMetrics metrics = new GatewayMetrics();
     private final GatewayExports exports;
     private final NbdServer server;
+    private final NbdClients clients;
+    private final VolumeSockets sockets;
+    // Where it listens by its configuration, with the real ports.
+    private volatile List<NbdAddress> addresses = List.of();
     private final ScheduledExecutorService announcer =
             Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("announce", true));
     private final CountDownLatch closed = new CountDownLatch(1);
@@ -68,6 +73,15 @@ final class GatewayProcess implements AutoCloseable {
         this.exports = new GatewayExports(client, config.name(), config.autoAttach(), metrics);
         this.loops = loops;
         this.server = new NbdServer(exports, config.limits(), loops);
+        this.clients = new NbdClients(exports, exports::audienceOf, keyring);
+        this.sockets =
+                new VolumeSockets(
+                        server,
+                        clients,
+                        config.listen().stream()
+                                .filter(NbdAddress.Unix.class::isInstance)
+                                .map(unix -> ((NbdAddress.Unix) unix).path())
+                                .findFirst());
     }
 
     /**
@@ -123,8 +137,11 @@ final class GatewayProcess implements AutoCloseable {
         if (config.autoAttach()) {
             exports.releaseLeftovers();
         }
-        following = client.onImage(exports::follow);
-        config.listen().forEach(server::listen);
+        following = client.onImage(this::follow);
+        addresses =
+                config.listen().stream()
+                        .map(address -> server.listen(address, clients::atSharedSocket))
+                        .toList();
         http =
                 config.httpAddress()
                         .map(
@@ -147,6 +164,13 @@ final class GatewayProcess implements AutoCloseable {
         }
     }
 
+    private void follow(ClusterImage image) {
+        // First, so that a socket is there once its volume is attached.
+        sockets.follow(exports.owners(image), false);
+        exports.follow(image);
+        clients.judgeAgain();
+    }
+
     private boolean isInClosedCluster() {
         return keyring.trust().filter(Trust::closed).isPresent();
     }
@@ -155,10 +179,12 @@ final class GatewayProcess implements AutoCloseable {
         exports.retryOrders();
         try {
             keyring.reloadUnlessJoined();
+            sockets.follow(exports.owners(client.image()), true);
             client.registerGateway(
                             new Gateway(config.name(), host, nbdUris()),
                             exports.ended(),
-                            http.map(server -> Advertising.http(config, server.port())))
+                            http.map(server -> Advertising.http(config, server.port())),
+                            clients.plainOfOtherHosts())
                     .whenComplete((done, failure) -> announced(failure));
         } catch (RuntimeException failure) {
             // A task that throws is not run again.
@@ -179,11 +205,11 @@ final class GatewayProcess implements AutoCloseable {
     }
 
     List<String> nbdUris() {
-        return Advertising.uris(config, server.addresses());
+        return Advertising.uris(config, addresses, isInClosedCluster());
     }
 
     List<NbdAddress> addresses() {
-        return server.addresses();
+        return addresses;
     }
 
     /** Blocks until {@link #close} is over. */

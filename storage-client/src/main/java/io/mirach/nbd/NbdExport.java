@@ -97,7 +97,7 @@ public final class NbdExport {
     }
 
     /** The session is over; calls after the first do nothing. */
-    void leave() {
+    public void leave() {
         if (left.compareAndSet(false, true)) {
             onLeave.accept(this);
             over.complete(null);

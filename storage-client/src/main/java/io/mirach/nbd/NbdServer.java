@@ -31,9 +31,10 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -41,6 +42,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -63,8 +65,7 @@ public final class NbdServer {
     private final Future<?> stallCheck;
     private final Set<NbdSession> sessions = ConcurrentHashMap.newKeySet();
     private final AtomicInteger connections = new AtomicInteger();
-    private final List<Channel> listeners = new ArrayList<>();
-    private final List<NbdAddress> bound = new ArrayList<>();
+    private final Map<NbdAddress, Channel> listeners = new LinkedHashMap<>();
     private final CompletableFuture<Void> allLeft = new CompletableFuture<>();
     private volatile boolean closing;
     private volatile boolean cutOff;
@@ -92,14 +93,20 @@ public final class NbdServer {
      * @return the address with the port in place of 0
      * @throws MirachException INVALID_CONFIG if the address cannot be had
      */
-    public synchronized NbdAddress listen(NbdAddress address) {
+    public NbdAddress listen(NbdAddress address) {
+        return listen(address, channel -> () -> catalog);
+    }
+
+    /** The same, where what is offered depends on the connection. */
+    public synchronized NbdAddress listen(
+            NbdAddress address, Function<Channel, Reception> receptions) {
         if (closing) {
             throw new MirachException(ErrorCode.SHUTTING_DOWN, "the NBD server is closed");
         }
         if (address instanceof NbdAddress.Unix unix) {
             clearStaleSocket(unix.path());
         }
-        ChannelFuture binding = bootstrap(address).bind(socketAddress(address));
+        ChannelFuture binding = bootstrap(address, receptions).bind(socketAddress(address));
         binding.awaitUninterruptibly();
         if (!binding.isSuccess()) {
             throw cannotListen(address, binding.cause());
@@ -109,10 +116,19 @@ public final class NbdServer {
                 && binding.channel().localAddress() instanceof InetSocketAddress local) {
             actual = new NbdAddress.Tcp(tcp.host(), local.getPort());
         }
-        listeners.add(binding.channel());
-        bound.add(actual);
+        listeners.put(actual, binding.channel());
         LOG.info("serving NBD on {}", actual);
         return actual;
+    }
+
+    /** Its connections stay. Blocks until the socket is gone. */
+    public synchronized void stopListening(NbdAddress.Unix address) {
+        Optional.ofNullable(listeners.remove(address))
+                .ifPresent(
+                        listener -> {
+                            listener.close().awaitUninterruptibly();
+                            deleteSocket(address.path());
+                        });
     }
 
     private static MirachException cannotListen(NbdAddress address, Throwable cause) {
@@ -122,7 +138,7 @@ public final class NbdServer {
                 cause);
     }
 
-    private ServerBootstrap bootstrap(NbdAddress address) {
+    private ServerBootstrap bootstrap(NbdAddress address, Function<Channel, Reception> receptions) {
         ServerBootstrap bootstrap =
                 new ServerBootstrap()
                         .group(loops.group())
@@ -138,7 +154,7 @@ public final class NbdServer {
                                     @Override
                                     protected void initChannel(Channel channel) {
                                         channels.add(channel);
-                                        accept(channel);
+                                        accept(channel, receptions);
                                     }
                                 });
         if (address instanceof NbdAddress.Tcp) {
@@ -210,7 +226,7 @@ public final class NbdServer {
         }
     }
 
-    private void accept(Channel channel) {
+    private void accept(Channel channel, Function<Channel, Reception> receptions) {
         boolean full =
                 connections.incrementAndGet() > limits.maxConnections() && !endOldestHandshake();
         if (closing || full) {
@@ -222,7 +238,7 @@ public final class NbdServer {
             channel.close();
             return;
         }
-        NbdSession session = new NbdSession(catalog, limits, budget);
+        NbdSession session = new NbdSession(limits, budget, receptions.apply(channel));
         sessions.add(session);
         session.gone().thenRun(() -> onSessionGone(session));
         channel.pipeline().addLast(session);
@@ -266,7 +282,7 @@ public final class NbdServer {
 
     /** Where this listens, in the order of the calls to {@link #listen}. */
     public synchronized List<NbdAddress> addresses() {
-        return List.copyOf(bound);
+        return List.copyOf(listeners.keySet());
     }
 
     /** Bytes that payloads hold now. */
@@ -288,8 +304,8 @@ public final class NbdServer {
             return closed;
         }
         closing = true;
-        listeners.forEach(Channel::close);
-        for (NbdAddress address : bound) {
+        listeners.values().forEach(Channel::close);
+        for (NbdAddress address : listeners.keySet()) {
             if (address instanceof NbdAddress.Unix unix) {
                 deleteSocket(unix.path());
             }

@@ -6,6 +6,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.Future;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -18,7 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One NBD connection, from the server's greeting to its end. The only handler of its channel, which
+ * One NBD connection, from the server's greeting to its end. The last handler of its channel, which
  * must allow half closure: a client may end its side and still wait for replies. Both phases take
  * their bytes from the same place, so none are lost between them, and bytes that a phase cannot
  * take now wait here while the socket is not read.
@@ -32,7 +33,7 @@ public final class NbdSession extends ChannelInboundHandlerAdapter {
     /** From linux/tcp_states.h. */
     private static final int TCP_ESTABLISHED = 1;
 
-    private final ExportCatalog catalog;
+    private final Reception reception;
     private final NbdLimits limits;
     private final MemoryBudget budget;
     private final ArrayDeque<ByteBuf> input = new ArrayDeque<>();
@@ -61,7 +62,11 @@ public final class NbdSession extends ChannelInboundHandlerAdapter {
      * @param budget shared by all sessions of a server; of {@link #newBudget}
      */
     public NbdSession(ExportCatalog catalog, NbdLimits limits, MemoryBudget budget) {
-        this.catalog = Objects.requireNonNull(catalog, "catalog");
+        this(limits, budget, () -> catalog);
+    }
+
+    NbdSession(NbdLimits limits, MemoryBudget budget, Reception reception) {
+        this.reception = reception;
         this.limits = Objects.requireNonNull(limits, "limits");
         this.budget = Objects.requireNonNull(budget, "budget");
     }
@@ -92,7 +97,7 @@ public final class NbdSession extends ChannelInboundHandlerAdapter {
 
     private void start() {
         if (phase == null) {
-            Negotiation negotiation = new Negotiation(this, ctx, catalog, limits);
+            Negotiation negotiation = new Negotiation(this, ctx, reception, limits);
             phase = negotiation;
             negotiation.greet();
         }
@@ -235,6 +240,15 @@ public final class NbdSession extends ChannelInboundHandlerAdapter {
         discardInput();
         ctx.channel().config().setAutoRead(true);
         linger = ctx.executor().schedule(() -> ctx.close(), LINGER_MS, TimeUnit.MILLISECONDS);
+        SslHandler tls = ctx.pipeline().get(SslHandler.class);
+        if (tls == null) {
+            shutDownOutput();
+        } else {
+            tls.closeOutbound().addListener(told -> shutDownOutput());
+        }
+    }
+
+    private void shutDownOutput() {
         if (ctx.channel() instanceof DuplexChannel duplex) {
             duplex.shutdownOutput().addListener(shut -> closeUnless(shut.isSuccess()));
         } else {
@@ -246,6 +260,11 @@ public final class NbdSession extends ChannelInboundHandlerAdapter {
         if (!goesOn) {
             ctx.close();
         }
+    }
+
+    /** Whether bytes wait behind those that the phase is given now. */
+    boolean hasMoreInput() {
+        return input.size() > 1;
     }
 
     /** Drops what has been received and whatever will be. */

@@ -29,16 +29,20 @@ final class Negotiation implements Phase {
         OPENING,
         /** The exports are being listed: further bytes wait. */
         LISTING,
+        /** TLS begins behind this option. */
+        STARTING_TLS,
         OVER
     }
 
     private final NbdSession session;
     private final ChannelHandlerContext ctx;
+    private final Reception reception;
     private final ExportCatalog catalog;
     private final NbdLimits limits;
     private final OptionReplies replies;
     private final OptionReader reader;
-    private final ContextOptions contexts;
+    private ContextOptions contexts;
+    private boolean tls;
 
     private State state = State.OPTIONS;
     private boolean fixedNewstyle;
@@ -52,13 +56,11 @@ final class Negotiation implements Phase {
     private ExportListing listing;
 
     Negotiation(
-            NbdSession session,
-            ChannelHandlerContext ctx,
-            ExportCatalog catalog,
-            NbdLimits limits) {
+            NbdSession session, ChannelHandlerContext ctx, Reception reception, NbdLimits limits) {
         this.session = session;
         this.ctx = ctx;
-        this.catalog = catalog;
+        this.reception = reception;
+        this.catalog = reception.catalog();
         this.limits = limits;
         this.replies = new OptionReplies(ctx);
         this.contexts = new ContextOptions(catalog, replies, this::await);
@@ -120,11 +122,14 @@ final class Negotiation implements Phase {
                         return false;
                     }
                     reader.read(in);
+                    if (state == State.STARTING_TLS) {
+                        startTls(in.isReadable() || session.hasMoreInput());
+                    }
                 }
                 case OPENING, LISTING -> {
                     return false;
                 }
-                case OVER -> in.skipBytes(in.readableBytes());
+                case STARTING_TLS, OVER -> in.skipBytes(in.readableBytes());
             }
         }
         return state != State.OPENING && state != State.LISTING;
@@ -190,6 +195,12 @@ final class Negotiation implements Phase {
     }
 
     private void answer(ByteBuf body) {
+        if (reception.needsTls()
+                && option != NbdProtocol.OPT_STARTTLS
+                && option != NbdProtocol.OPT_ABORT) {
+            refuseWithoutTls();
+            return;
+        }
         switch (option) {
             case NbdProtocol.OPT_EXPORT_NAME -> exportName(body);
             case NbdProtocol.OPT_ABORT -> abort();
@@ -199,15 +210,45 @@ final class Negotiation implements Phase {
                     agreeOnStyle(body);
             case NbdProtocol.OPT_LIST_META_CONTEXT, NbdProtocol.OPT_SET_META_CONTEXT ->
                     contexts.answer(option, body, style.hasChunks());
-            case NbdProtocol.OPT_STARTTLS -> {
-                if (body.isReadable()) {
-                    replies.invalid(option, "STARTTLS takes no data");
-                } else {
-                    replies.error(option, NbdProtocol.REP_ERR_POLICY, "TLS is not configured here");
-                }
-            }
+            case NbdProtocol.OPT_STARTTLS -> askForTls(body);
             default -> replies.error(option, NbdProtocol.REP_ERR_UNSUP, "unknown option " + option);
         }
+    }
+
+    private void refuseWithoutTls() {
+        if (option == NbdProtocol.OPT_EXPORT_NAME) {
+            // This option has no error reply.
+            close("it uses no TLS");
+        } else {
+            replies.error(option, NbdProtocol.REP_ERR_TLS_REQD, "other hosts need TLS here");
+        }
+    }
+
+    private void askForTls(ByteBuf body) {
+        if (body.isReadable() || tls) {
+            replies.invalid(option, "STARTTLS takes no data, and comes once");
+        } else if (reception.offersTls()) {
+            state = State.STARTING_TLS;
+        } else {
+            replies.error(option, NbdProtocol.REP_ERR_POLICY, "TLS is not configured here");
+        }
+    }
+
+    /**
+     * Nothing that came in plain text counts afterwards: anybody on the way may have put it there.
+     */
+    private void startTls(boolean moreHasCome) {
+        if (moreHasCome) {
+            close("bytes behind STARTTLS");
+            return;
+        }
+        state = State.OPTIONS;
+        tls = true;
+        style = HeaderStyle.SIMPLE;
+        contexts = new ContextOptions(catalog, replies, this::await);
+        replies.ack(option);
+        replies.flush();
+        reception.startTls();
     }
 
     private void abort() {

@@ -7,6 +7,7 @@ import io.mirach.model.trust.Trust;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.netty.channel.Channel;
+import io.netty.handler.ssl.SslHandler;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -14,11 +15,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 
-/** Says who calls a node, for all of its ports. Thread-safe; never blocks. */
+/** Says who calls a node or gateway, for all of its ports. Thread-safe; never blocks. */
 public final class Authenticator {
     /** Hears of callers that are turned away. */
     public interface Refusals {
@@ -152,6 +154,17 @@ public final class Authenticator {
             visitor.receive(tls);
         }
         return visitor;
+    }
+
+    /**
+     * Goes on with TLS on a connection that began in plain text. On its event loop.
+     *
+     * @param proven is told the digest of the other side's key, before anything is read
+     */
+    public void startTls(Channel channel, Consumer<Optional<String>> proven) {
+        SslHandler handler = tls.newHandler(channel);
+        handler.handshakeFuture().addListener(done -> proven.accept(ChannelTls.peerKey(channel)));
+        channel.pipeline().addFirst(handler, new ChannelTls.Failures());
     }
 
     /** Notes a call of the HTTP API that will be refused once the cluster is closed. */

@@ -145,7 +145,7 @@ public final class Keyring {
     public synchronized KeyPair makeKey() {
         if (key.isEmpty()) {
             KeyPair made = Pem.newKey();
-            write(KEY, Pem.of(made.getPrivate()) + Pem.of(made.getPublic()));
+            write(KEY, Pem.of(made));
             key = Optional.of(made);
         }
         return key.get();

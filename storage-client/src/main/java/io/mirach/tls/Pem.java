@@ -10,11 +10,13 @@ import java.security.PublicKey;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
+import java.security.interfaces.ECPrivateKey;
 import java.security.spec.ECGenParameterSpec;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.security.spec.X509EncodedKeySpec;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -23,6 +25,11 @@ import java.util.stream.Collectors;
 public final class Pem {
     private static final Pattern BLOCK =
             Pattern.compile("-----BEGIN ([A-Z ]+)-----([A-Za-z0-9+/=\\s]*+)-----END \\1-----");
+    // PKCS #8 around an ECPrivateKey of RFC 5915, in DER. For one curve all lengths are fixed.
+    private static final String P256_BEFORE_SECRET =
+            "308187020100301306072a8648ce3d020106082a8648ce3d030107046d306b0201010420";
+    private static final String P256_BEFORE_POINT = "a144034200";
+    private static final int POINT_BYTES = 65;
     private static final byte[] NEWLINE = {'\n'};
 
     private Pem() {}
@@ -40,6 +47,22 @@ public final class Pem {
 
     public static String of(PrivateKey key) {
         return block("PRIVATE KEY", key.getEncoded());
+    }
+
+    /**
+     * Both halves of a {@link #newKey}, the private one as openssl writes it: GnuTLS cannot read
+     * the JDK's form.
+     */
+    public static String of(KeyPair key) {
+        byte[] encoded = key.getPublic().getEncoded();
+        String secret = "%064x".formatted(((ECPrivateKey) key.getPrivate()).getS());
+        String point =
+                HexFormat.of().formatHex(encoded, encoded.length - POINT_BYTES, encoded.length);
+        return block(
+                        "PRIVATE KEY",
+                        HexFormat.of()
+                                .parseHex(P256_BEFORE_SECRET + secret + P256_BEFORE_POINT + point))
+                + of(key.getPublic());
     }
 
     public static String of(PublicKey key) {

@@ -37,7 +37,7 @@ class AdvertisingTest {
                                 .map(AdvertisedAddress::parse)
                                 .toList(),
                         Optional.empty());
-        return Advertising.uris(config, addresses);
+        return Advertising.uris(config, addresses, false);
     }
 
     @Test

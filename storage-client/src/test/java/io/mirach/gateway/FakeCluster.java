@@ -329,7 +329,10 @@ final class FakeCluster implements MirachClient {
 
     @Override
     public synchronized CompletableFuture<Void> registerGateway(
-            Gateway gateway, List<EndedExport> ended, Optional<String> httpAddress) {
+            Gateway gateway,
+            List<EndedExport> ended,
+            Optional<String> httpAddress,
+            int plainClients) {
         if (unreachable) {
             return CompletableFuture.failedFuture(
                     new MirachException(ErrorCode.UNREACHABLE, "no node answers"));

@@ -9,7 +9,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.security.PublicKey;
+import java.security.KeyPair;
+import java.security.interfaces.ECPrivateKey;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -27,8 +28,11 @@ class KeyringTest {
 
     @Test
     void theKeyStaysAndIsRefusedOnceOthersMayReadIt() throws IOException {
-        PublicKey key = Keyring.open(folder).makeKey().getPublic();
-        assertThat(Keyring.open(folder).makeKey().getPublic()).isEqualTo(key);
+        KeyPair key = Keyring.open(folder).makeKey();
+        KeyPair again = Keyring.open(folder).makeKey();
+        assertThat(again.getPublic()).isEqualTo(key.getPublic());
+        assertThat(((ECPrivateKey) again.getPrivate()).getS())
+                .isEqualTo(((ECPrivateKey) key.getPrivate()).getS());
 
         Files.setPosixFilePermissions(
                 folder.resolve("key.pem"), PosixFilePermissions.fromString("rw-r-----"));

@@ -62,12 +62,16 @@ public final class AccessClient {
         return calls.one(AdminCall.post(Routes.TOKENS, request), TokenView.class);
     }
 
+    public ClientView certifyClient(ClientRequest request) {
+        return calls.one(AdminCall.repeatablePost(Routes.CLIENTS, request), ClientView.class);
+    }
+
     public List<AccessView> all() {
         return calls.all(Routes.ACCESS, AccessView.class);
     }
 
     /**
-     * @param kind node, gateway, user, or id
+     * @param kind node, gateway, client, user, or id
      */
     public void revoke(String kind, String name, boolean force) {
         calls.call(AdminCall.delete(Routes.revocation(kind, name, force)));

@@ -20,7 +20,9 @@ public final class AccessCommandProvider implements CommandProvider {
             subcommands = {MachineCommands.InviteNode.class, MachineCommands.JoinNode.class})
     private static final class NodeGroup {}
 
-    @Command(name = "gateway", subcommands = MachineCommands.AddGateway.class)
+    @Command(
+            name = "gateway",
+            subcommands = {MachineCommands.AddGateway.class, ClientCertCommand.class})
     private static final class GatewayGroup {}
 
     @Override

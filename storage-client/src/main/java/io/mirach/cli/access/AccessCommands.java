@@ -43,7 +43,7 @@ final class AccessCommands {
             name = "ls",
             description = {
                 "List who has access.",
-                "A key does not expire; UNTIL is that of its certificate, which renews itself."
+                "A key does not expire; UNTIL is that of its certificate."
             },
             footer = {"", "Example:", "  mirach access ls"})
     static final class Ls extends ReadCommand<List<AccessView>> {
@@ -80,10 +80,14 @@ final class AccessCommands {
             USER,
             NODE,
             GATEWAY,
+            CLIENT,
             ID
         }
 
-        @Parameters(index = "0", paramLabel = "KIND", description = "user, node, gateway or id.")
+        @Parameters(
+                index = "0",
+                paramLabel = "KIND",
+                description = "user, node, gateway, client or id.")
         Kind kind;
 
         @Parameters(

@@ -131,6 +131,7 @@ final class AuthorityCommands {
                                     () ->
                                             access.all().stream()
                                                     .filter(AccessView::outdated)
+                                                    .filter(each -> each.role() != Role.CLIENT)
                                                     .toList(),
                                     List::isEmpty,
                                     left -> "certificates to be renewed: " + left.size(),
@@ -142,6 +143,14 @@ final class AuthorityCommands {
                                             + " "
                                             + each.name()
                                             + " gets its certificate when it is back"));
+            access.all().stream()
+                    .filter(each -> each.role() == Role.CLIENT)
+                    .forEach(
+                            each ->
+                                    out.println(
+                                            "client "
+                                                    + each.name()
+                                                    + " needs 'mirach gateway client-cert' again"));
             if (choice.usesLogin()
                     && (key.isEmpty()
                             || late.stream().noneMatch(each -> each.role() == Role.NODE))) {

@@ -125,6 +125,13 @@ final class MachineCommands {
         List<String> projects = List.of();
 
         @Option(
+                names = "--host",
+                paramLabel = "HOST",
+                description =
+                        "A name or address by which NBD clients with TLS reach it, beside its own name.")
+        List<String> hosts = List.of();
+
+        @Option(
                 names = "--replace",
                 description = "A gateway of that name has a key, which ends when the code is used.")
         boolean replace;
@@ -135,7 +142,7 @@ final class MachineCommands {
                     Role.GATEWAY,
                     name,
                     projects,
-                    List.of(),
+                    hosts,
                     OptionalLong.empty(),
                     Optional.of(replace));
         }

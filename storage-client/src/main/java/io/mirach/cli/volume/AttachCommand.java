@@ -12,6 +12,8 @@ import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.TimeSpan;
 import io.mirach.config.HostName;
 import io.mirach.model.Attachment;
+import io.mirach.model.Audience;
+import io.mirach.model.NbdUri;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
@@ -38,6 +40,8 @@ import picocli.CommandLine.Parameters;
             "",
             "Examples:",
             "  mirach attach vm1",
+            "  mirach attach vm1 --owner libvirt-qemu",
+            "  mirach attach vm1 --to host7",
             "  mirach attach vm1 --gateway host7 --read-only",
             "  mirach attach cluster-disk --gateway host7 --shared",
             "  mirach attach vm1 --gateway host8 --migrate --window 90s",
@@ -45,7 +49,7 @@ import picocli.CommandLine.Parameters;
             "  qemu-system-x86_64 -drive \"file=$(mirach attach vm1 | head -1),format=raw\" ..."
         })
 public final class AttachCommand extends ChangeCommand {
-    private static final String UNIX = "nbd+unix:";
+
     private static final int MAX_WINDOW_MS = 3_600_000;
 
     @Parameters(paramLabel = "VOLUME", description = "Its name.")
@@ -81,6 +85,20 @@ public final class AttachCommand extends ChangeCommand {
     boolean migrate;
 
     @Option(
+            names = "--owner",
+            paramLabel = "USER",
+            description =
+                    "Offer it at a unix socket of its own, to this user of the gateway's host alone.")
+    Optional<String> owner = Optional.empty();
+
+    @Option(
+            names = "--to",
+            paramLabel = "CLIENT",
+            description =
+                    "Offer it over TCP with TLS, to this client alone; see 'mirach gateway client-cert'.")
+    List<String> clients = List.of();
+
+    @Option(
             names = "--window",
             paramLabel = "TIME",
             defaultValue = "60s",
@@ -105,7 +123,21 @@ public final class AttachCommand extends ChangeCommand {
         }
         long windowMs = windowMs();
         return new ExportRequest(
-                gateway, mode(), force, migrate ? Optional.of(windowMs) : Optional.empty());
+                gateway,
+                mode(),
+                force,
+                migrate ? Optional.of(windowMs) : Optional.empty(),
+                audience());
+    }
+
+    private Optional<Audience> audience() {
+        try {
+            return owner.isEmpty() && clients.isEmpty()
+                    ? Optional.empty()
+                    : Optional.of(new Audience(owner, clients));
+        } catch (IllegalArgumentException e) {
+            throw new ParameterException(spec.commandLine(), e.getMessage(), e);
+        }
     }
 
     private long windowMs() {
@@ -217,14 +249,14 @@ public final class AttachCommand extends ChangeCommand {
                         .isPresent();
         // Scripts take the first: it has to work where they run.
         uris.stream()
-                .sorted(Comparator.comparing(uri -> elsewhere && uri.startsWith(UNIX)))
+                .sorted(Comparator.comparing(uri -> elsewhere && NbdUri.isUnix(uri)))
                 .forEach(out::println);
-        if (elsewhere && uris.stream().allMatch(uri -> uri.startsWith(UNIX))) {
+        if (elsewhere && uris.stream().allMatch(NbdUri::isUnix)) {
             progress()
                     .tell(
                             "only clients on host "
                                     + attachment.get().host()
-                                    + " reach it there: the gateway listens on no tcp:// address");
+                                    + " reach it there: the gateway listens on no tcp:// address, or needs --to");
         }
     }
 

@@ -13,6 +13,8 @@ public enum Role {
     AUDITOR,
     NODE,
     GATEWAY,
+    /** An NBD client of gateways. Nodes give it nothing. */
+    CLIENT,
     /** Whoever can open a node's admin socket. */
     LOCAL,
     /** A caller without a credential, while the cluster is open. */
@@ -24,13 +26,13 @@ public enum Role {
     public boolean isUser() {
         return switch (this) {
             case VIEWER, OPERATOR, ADMIN, PROJECT_USER, PROJECT_ADMIN, AUDITOR -> true;
-            case NODE, GATEWAY, LOCAL, ANYONE, STRANGER -> false;
+            case NODE, GATEWAY, CLIENT, LOCAL, ANYONE, STRANGER -> false;
         };
     }
 
     /** Whether it is proven by a key. */
     public boolean isMachine() {
-        return this == NODE || this == GATEWAY;
+        return this == NODE || this == GATEWAY || this == CLIENT;
     }
 
     /** Whether it is confined to one project. */
@@ -44,7 +46,9 @@ public enum Role {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    /** The kind of name that it has: node, gateway or user. Names are unique within a kind. */
+    /**
+     * The kind of name that it has: node, gateway, client or user. Names are unique within a kind.
+     */
     public String kind() {
         return isUser() ? "user" : word();
     }

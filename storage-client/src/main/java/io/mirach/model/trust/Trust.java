@@ -54,14 +54,20 @@ public record Trust(
                 .findFirst();
     }
 
-    /** The same version with the nodes' keys alone: all that a gateway needs to know. */
-    public Trust ofNodesAlone() {
-        return new Trust(
-                version,
-                clusterId,
-                closed,
-                authority,
-                filtered((digest, grant) -> grant.role() == Role.NODE));
+    /** The same version with as much as somebody needs to know. */
+    public Trust toldTo(Role reader) {
+        return reader == Role.NODE
+                ? this
+                : new Trust(
+                        version,
+                        clusterId,
+                        closed,
+                        authority,
+                        filtered(
+                                (digest, grant) ->
+                                        reader == Role.GATEWAY
+                                                && (grant.role() == Role.NODE
+                                                        || grant.role() == Role.CLIENT)));
     }
 
     public Trust with(String digest, Grant grant) {

@@ -1,5 +1,6 @@
 package io.mirach.protocol.cluster;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.Gateway;
 import java.util.List;
@@ -13,9 +14,14 @@ import java.util.OptionalInt;
  * @param ended the exports that were taken from it, until it offers them again
  * @param httpAddress {@code host:port} where it serves metrics, if it does
  * @param level the highest that the sender can work at; empty for 0
+ * @param plainClients how many NBD clients on other hosts it serves without TLS; empty for none
  */
 public record RegisterGateway(
-        Gateway gateway, List<EndedExport> ended, Optional<String> httpAddress, OptionalInt level) {
+        Gateway gateway,
+        List<EndedExport> ended,
+        Optional<String> httpAddress,
+        OptionalInt level,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) OptionalInt plainClients) {
     public RegisterGateway {
         Objects.requireNonNull(gateway, "gateway");
         ended = List.copyOf(ended);
@@ -23,9 +29,9 @@ public record RegisterGateway(
         httpAddress = Objects.requireNonNullElse(httpAddress, Optional.empty());
     }
 
-    /** Of this release. */
+    /** Of this release, without such clients. */
     public RegisterGateway(Gateway gateway, List<EndedExport> ended, Optional<String> httpAddress) {
-        this(gateway, ended, httpAddress, ClusterLevel.TOLD);
+        this(gateway, ended, httpAddress, ClusterLevel.TOLD, OptionalInt.empty());
     }
 
     /** One that serves no metrics. */

@@ -4,11 +4,16 @@ import io.mirach.admin.DetachRequest;
 import io.mirach.admin.ExportRequest;
 import io.mirach.admin.ExportView;
 import io.mirach.model.Attachment;
+import io.mirach.model.Audience;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Export;
+import io.mirach.model.Gateway;
+import io.mirach.model.NbdUri;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
+import io.mirach.model.trust.Role;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.cluster.AttachmentTerms;
@@ -60,7 +65,8 @@ final class AccessAdmin {
                     .withRemedy(
                             "an administrator gives it one by 'mirach gateway add NAME --project PROJECT'");
         }
-        Export export = new Export(volume.id(), gateway, request.mode(), 0);
+        request.audience().ifPresent(audience -> requireReachable(audience, image, gateway));
+        Export export = new Export(volume.id(), gateway, request.mode(), 0, request.audience());
         leader.change(
                 new AccessCommand.SetExport(
                         export,
@@ -79,6 +85,36 @@ final class AccessAdmin {
                                                         && held.mode() == request.mode())
                                 .isPresent());
         return leader.reports(image).export(export);
+    }
+
+    private void requireReachable(Audience audience, ClusterImage image, String gateway) {
+        leader.requireLevel(ClusterLevel.TRUST, "an export for an audience");
+        for (String client : audience.clients()) {
+            if (leader.security().trust().keyOf(Role.CLIENT, client).isEmpty()) {
+                throw new MirachException(
+                                ErrorCode.NO_SUCH_ACCESS, "no client is named '" + client + "'")
+                        .withRemedy("mirach gateway client-cert " + client + " --dir FOLDER");
+            }
+        }
+        Optional.ofNullable(image.gateways().get(gateway))
+                .map(Gateway::nbdUris)
+                .ifPresent(
+                        uris -> {
+                            boolean unix =
+                                    audience.owner().isEmpty()
+                                            || uris.stream().anyMatch(NbdUri::isUnix);
+                            if (!unix
+                                    || (!audience.clients().isEmpty()
+                                            && uris.stream().allMatch(NbdUri::isUnix))) {
+                                throw new MirachException(
+                                                ErrorCode.CONFLICT,
+                                                "gateway "
+                                                        + gateway
+                                                        + " listens on no "
+                                                        + (unix ? "TCP port" : "unix socket"))
+                                        .withRemedy("add one under 'listen' in its configuration");
+                            }
+                        });
     }
 
     private void await(Duration patience, String otherwise, Predicate<ClusterImage> done) {

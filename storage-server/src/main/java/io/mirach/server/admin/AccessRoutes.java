@@ -4,6 +4,7 @@ import static io.mirach.server.admin.HttpMessages.body;
 
 import io.javalin.http.HandlerType;
 import io.mirach.admin.Routes;
+import io.mirach.admin.access.ClientRequest;
 import io.mirach.admin.access.EnterRequest;
 import io.mirach.admin.access.ForceRequest;
 import io.mirach.admin.access.FoundRequest;
@@ -52,6 +53,11 @@ final class AccessRoutes {
                 Permission.GRANT,
                 (admin, request) ->
                         admin.grantAdmin().createToken(body(request, GrantRequest.class)));
+        routes.post(
+                Routes.CLIENTS,
+                Permission.GRANT,
+                (admin, request) ->
+                        admin.grantAdmin().certifyClient(body(request, ClientRequest.class)));
         routes.delete(
                 Routes.OWN_TOKEN,
                 Permission.LOG_OUT,

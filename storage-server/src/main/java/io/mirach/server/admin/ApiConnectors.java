@@ -134,7 +134,7 @@ final class ApiConnectors {
             try {
                 socket.shutdownInput().shutdownOutput();
             } catch (IOException e) {
-                LOG.debug("a stranger has gone by itself", e);
+                ApiConnectors.LOG.debug("a stranger has gone by itself", e);
             }
         }
     }

@@ -7,6 +7,8 @@ import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Trust;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.cluster.RegisterGateway;
+import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.metadata.Security;
 import io.mirach.server.metadata.TrustCommand;
 import io.mirach.server.security.Certificates;
@@ -25,11 +27,14 @@ final class ClosingAdmin {
     private static final int OBSTACLES_TOLD = 10;
 
     private final MetaLeader leader;
+    private final NodeObservations observations;
     private final SecurityReport report;
     private final Clock clock;
 
-    ClosingAdmin(MetaLeader leader, SecurityReport report, Clock clock) {
+    ClosingAdmin(
+            MetaLeader leader, NodeObservations observations, SecurityReport report, Clock clock) {
         this.leader = leader;
+        this.observations = observations;
         this.report = report;
         this.clock = clock;
     }
@@ -78,9 +83,10 @@ final class ClosingAdmin {
         Trust trust = leader.security().trust();
         if (!force && !trust.closed()) {
             List<String> obstacles = new ArrayList<>();
-            leader.image().gateways().keySet().stream()
-                    .filter(name -> trust.keyOf(Role.GATEWAY, name).isEmpty())
-                    .forEach(name -> obstacles.add("gateway " + name + " has not joined"));
+            leader.image()
+                    .gateways()
+                    .keySet()
+                    .forEach(name -> obstacle(trust, name).ifPresent(obstacles::add));
             inspect(trust)
                     .forEach(
                             (node, answer) ->
@@ -95,6 +101,28 @@ final class ClosingAdmin {
         }
         leader.changeTrust(new TrustCommand.SetClosed(true));
         return onceKnown();
+    }
+
+    private Optional<String> obstacle(Trust trust, String gateway) {
+        if (trust.keyOf(Role.GATEWAY, gateway).isEmpty()) {
+            return Optional.of("gateway " + gateway + " has not joined");
+        }
+        if (!observations.isGatewayUp(gateway)) {
+            return Optional.empty();
+        }
+        Optional<RegisterGateway> told = observations.ofGateway(gateway);
+        if (told.isEmpty()) {
+            return Optional.of("gateway " + gateway + " has not been heard yet");
+        }
+        int plain = told.get().plainClients().orElse(0);
+        return plain == 0
+                ? Optional.empty()
+                : Optional.of(
+                        "gateway "
+                                + gateway
+                                + " has "
+                                + plain
+                                + " NBD connections of other hosts without TLS");
     }
 
     SecurityView reopen() {

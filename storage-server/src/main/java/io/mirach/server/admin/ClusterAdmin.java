@@ -158,7 +158,7 @@ public final class ClusterAdmin {
     }
 
     ClosingAdmin closingAdmin() {
-        return new ClosingAdmin(leader, securityReport(), parts.clock());
+        return new ClosingAdmin(leader, parts.observations(), securityReport(), parts.clock());
     }
 
     AuditAdmin auditAdmin() {

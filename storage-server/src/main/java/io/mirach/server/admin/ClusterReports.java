@@ -8,6 +8,7 @@ import io.mirach.admin.ParentView;
 import io.mirach.admin.PgView;
 import io.mirach.admin.VolumeView;
 import io.mirach.model.Attachment;
+import io.mirach.model.Audience;
 import io.mirach.model.Block;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Export;
@@ -395,20 +396,25 @@ final class ClusterReports {
                                 m ->
                                         new AttachmentView.MigrationView(
                                                 m.from(), m.to(), terms.leftMs(m))),
-                nbdUris(attachment.gateway(), volume));
+                nbdUris(
+                        attachment.gateway(),
+                        volume,
+                        access.exportAt(attachment.gateway()).flatMap(Export::audience)));
     }
 
     ExportView export(Export export) {
         String volume = image.volumes().get(export.volume()).name();
         return new ExportView(
-                volume, export.gateway(), export.mode(), nbdUris(export.gateway(), volume));
+                volume,
+                export.gateway(),
+                export.mode(),
+                nbdUris(export.gateway(), volume, export.audience()));
     }
 
-    private List<String> nbdUris(String gateway, String volume) {
-        return Optional.ofNullable(image.gateways().get(gateway)).stream()
-                .flatMap(g -> g.nbdUris().stream())
-                .map(uri -> NbdUri.ofExport(uri, volume))
-                .toList();
+    private List<String> nbdUris(String gateway, String volume, Optional<Audience> audience) {
+        return Optional.ofNullable(image.gateways().get(gateway))
+                .map(known -> NbdUri.ofExport(known.nbdUris(), volume, audience))
+                .orElse(List.of());
     }
 
     List<GatewayView> gateways() {

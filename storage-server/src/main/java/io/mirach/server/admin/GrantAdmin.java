@@ -3,6 +3,8 @@ package io.mirach.server.admin;
 import io.mirach.admin.Routes;
 import io.mirach.admin.access.AccessView;
 import io.mirach.admin.access.AuthorityView;
+import io.mirach.admin.access.ClientRequest;
+import io.mirach.admin.access.ClientView;
 import io.mirach.admin.access.CodeView;
 import io.mirach.admin.access.GrantRequest;
 import io.mirach.admin.access.JoinRequest;
@@ -22,9 +24,11 @@ import io.mirach.server.metadata.Security;
 import io.mirach.server.metadata.TrustCommand;
 import io.mirach.server.security.Certificates;
 import io.mirach.server.security.Redemption;
+import io.mirach.server.security.TrustService;
 import io.mirach.tls.JoinCode;
 import io.mirach.tls.Pem;
 import io.mirach.tls.Token;
+import java.security.PublicKey;
 import java.security.cert.CertificateEncodingException;
 import java.security.cert.X509Certificate;
 import java.time.Clock;
@@ -39,7 +43,8 @@ import java.util.stream.Stream;
 /** The admin API's part about codes, tokens, keys and the CA, on the meta leader. Blocks. */
 final class GrantAdmin {
     private static final int CONTACTS = 3;
-    private static final Set<String> KINDS = Set.of("node", "gateway", "user", Security.BY_ID);
+    private static final Set<String> KINDS =
+            Set.of("node", "gateway", "client", "user", Security.BY_ID);
 
     private final MetaLeader leader;
     private final NodeAdmin nodeAdmin;
@@ -54,6 +59,10 @@ final class GrantAdmin {
     }
 
     CodeView invite(GrantRequest request) {
+        if (request.role() == Role.CLIENT) {
+            throw new MirachException(ErrorCode.INVALID_ARGUMENT, "an NBD client needs no code")
+                    .withRemedy("mirach gateway client-cert NAME --dir FOLDER");
+        }
         Trust trust = leader.security().trust();
         Invitation invitation =
                 new Invitation(
@@ -90,7 +99,7 @@ final class GrantAdmin {
         if (!request.role().isUser()) {
             throw new MirachException(
                     ErrorCode.INVALID_ARGUMENT,
-                    "tokens are for users; a " + request.role().word() + " joins by a code");
+                    "tokens are for users; a " + request.role().word() + " has a key");
         }
         leader.security();
         Grant grant = checked(request);
@@ -99,6 +108,35 @@ final class GrantAdmin {
         long version = leader.changeTrust(new TrustCommand.AddToken(digest, grant, clock.millis()));
         return new TokenView(
                 new Token(version, secret).text(), Trust.idOf(digest), grant.expiresAtMs());
+    }
+
+    ClientView certifyClient(ClientRequest request) {
+        leader.security();
+        PublicKey key = Pem.publicKey(request.publicKey());
+        String digest = Sha256.ofKey(key);
+        leader.changeTrust(
+                new TrustCommand.AddClient(
+                        digest, request.name(), request.replace().orElse(false), clock.millis()));
+        Security security = leader.security();
+        Grant grant =
+                security.trust()
+                        .ofKey(digest)
+                        .orElseThrow(
+                                () ->
+                                        new MirachException(
+                                                ErrorCode.CONFLICT,
+                                                "the key was revoked meanwhile"));
+        String chain =
+                Certificates.issue(
+                        security.authority(),
+                        security.trust().clusterId(),
+                        grant,
+                        key,
+                        List.of(),
+                        clock.instant());
+        leader.change(TrustService.certified(security, digest, chain));
+        return new ClientView(
+                Pem.of(Pem.certificates(chain).get(0)), security.authority().certificates());
     }
 
     JoinView redeem(JoinRequest request) {
@@ -186,7 +224,7 @@ final class GrantAdmin {
         if (!KINDS.contains(kind)) {
             throw new MirachException(
                     ErrorCode.INVALID_ARGUMENT,
-                    "'" + kind + "' is none of node, gateway, user and id");
+                    "'" + kind + "' is none of node, gateway, client, user and id");
         }
         Security before = leader.security();
         Security after = before.revoke(kind, name);

@@ -13,15 +13,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Pattern;
 
 /** What {@code mirach status} says of security. It leaves the health as it is, for scripts. */
 final class SecurityReport {
     private static final long SYSLOG_LATE_MS = 10_000;
-    private static final Duration CA_ENDS_SOON = Duration.ofDays(120);
-
-    private static final Pattern LOOPBACK_URI =
-            Pattern.compile("nbd://(127(\\.\\d+){3}|localhost|\\[(::1|0:0:0:0:0:0:0:1)])(:|/|$)");
+    private static final Duration SOON = Duration.ofDays(120);
 
     private final MetaLeader leader;
     private final boolean feedsSyslog;
@@ -56,18 +52,34 @@ final class SecurityReport {
                 .sorted()
                 .filter(node -> trust.keyOf(Role.NODE, node).isEmpty())
                 .forEach(node -> warnings.add("node " + node + " has no key"));
-        leader.image().gateways().values().stream()
-                .filter(
-                        gateway ->
-                                gateway.nbdUris().stream().anyMatch(SecurityReport::leavesItsHost))
+        state.security()
+                .get()
+                .certificates()
                 .forEach(
-                        gateway ->
-                                warnings.add(
-                                        "gateway "
-                                                + gateway.name()
-                                                + " offers NBD to whoever reaches its TCP port"));
+                        (digest, issued) ->
+                                trust.ofKey(digest)
+                                        .filter(grant -> grant.role() == Role.CLIENT)
+                                        .filter(
+                                                grant ->
+                                                        !issued.authority()
+                                                                        .equals(
+                                                                                state.security()
+                                                                                        .get()
+                                                                                        .authority()
+                                                                                        .id())
+                                                                || issued.expiresAtMs()
+                                                                        < clock.instant()
+                                                                                .plus(SOON)
+                                                                                .toEpochMilli())
+                                        .ifPresent(
+                                                grant ->
+                                                        warnings.add(
+                                                                "client "
+                                                                        + grant.name()
+                                                                        + " will soon fail; next: mirach gateway client-cert "
+                                                                        + grant.name())));
         Instant end = Pem.certificates(trust.authority()).get(0).getNotAfter().toInstant();
-        if (end.isBefore(clock.instant().plus(CA_ENDS_SOON))) {
+        if (end.isBefore(clock.instant().plus(SOON))) {
             warnings.add("the CA ends at " + end + "; next: mirach ca rotate");
         }
         AuditLog audit = state.audit();
@@ -87,9 +99,5 @@ final class SecurityReport {
         }
         return new SecurityView(
                 trust.closed() ? SecurityView.State.CLOSED : SecurityView.State.SECURED, warnings);
-    }
-
-    private static boolean leavesItsHost(String nbdUri) {
-        return nbdUri.startsWith("nbd://") && !LOOPBACK_URI.matcher(nbdUri).lookingAt();
     }
 }

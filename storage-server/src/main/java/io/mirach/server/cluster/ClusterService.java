@@ -317,7 +317,7 @@ public final class ClusterService {
         requireName("gateway", gateway.name());
         requireLeader();
         upgrade.admit(gateway.name(), request.level());
-        observations.heardGateway(gateway.name(), request.ended(), request.httpAddress());
+        observations.heardGateway(request);
         if (gateway.equals(map.image().gateways().get(gateway.name()))) {
             return CompletableFuture.completedFuture(null);
         }

@@ -9,6 +9,7 @@ import io.mirach.model.Replica;
 import io.mirach.model.ReplicaSet;
 import io.mirach.model.StorageNode;
 import io.mirach.protocol.cluster.EndedExport;
+import io.mirach.protocol.cluster.RegisterGateway;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.LeaderView;
@@ -45,8 +46,7 @@ public final class NodeObservations {
 
     private record Heard(NodeHeartbeat heartbeat, long atNanos) {}
 
-    private record HeardGateway(
-            List<EndedExport> ended, Optional<String> httpAddress, long atNanos) {}
+    private record HeardGateway(RegisterGateway told, long atNanos) {}
 
     // So long 'mirach status' says that a node has other addresses.
     private static final long MOVED_LATELY_MS = 600_000;
@@ -189,24 +189,23 @@ public final class NodeObservations {
         wait(atMostMs);
     }
 
-    /**
-     * @param ended the exports that were taken from it
-     * @param httpAddress where it serves metrics, if it does
-     */
-    public synchronized void heardGateway(
-            String name, List<EndedExport> ended, Optional<String> httpAddress) {
-        gateways.put(name, new HeardGateway(List.copyOf(ended), httpAddress, nanoTime.getAsLong()));
+    public synchronized void heardGateway(RegisterGateway told) {
+        gateways.put(told.gateway().name(), new HeardGateway(told, nanoTime.getAsLong()));
+    }
+
+    /** What a gateway last said of itself. */
+    public synchronized Optional<RegisterGateway> ofGateway(String gateway) {
+        return Optional.ofNullable(gateways.get(gateway)).map(HeardGateway::told);
     }
 
     /** Where a gateway serves metrics, as it last said. */
     public synchronized Optional<String> gatewayHttpAddress(String gateway) {
-        return Optional.ofNullable(gateways.get(gateway)).flatMap(HeardGateway::httpAddress);
+        return ofGateway(gateway).flatMap(RegisterGateway::httpAddress);
     }
 
     /** The exports that were taken from a gateway, as it last said. */
     public synchronized List<EndedExport> endedExports(String gateway) {
-        HeardGateway heard = gateways.get(gateway);
-        return heard == null ? List.of() : heard.ended();
+        return ofGateway(gateway).map(RegisterGateway::ended).orElse(List.of());
     }
 
     /** For how long nobody has said to lead a group: not longer than this node has listened. */

@@ -2,6 +2,7 @@ package io.mirach.server.metadata;
 
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Epoch;
 import io.mirach.model.Export;
 import io.mirach.model.VolumeId;
@@ -80,6 +81,11 @@ public sealed interface AccessCommand extends MetaCommand {
      */
     record SetExport(Export export, boolean force, long migrationWindowMs, List<Epoch> expired)
             implements AccessCommand {
+        @Override
+        public int level() {
+            return export.audience().isPresent() ? ClusterLevel.TRUST : 0;
+        }
+
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return ExportChanges.set(state, image, this);

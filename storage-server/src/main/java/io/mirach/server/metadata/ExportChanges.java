@@ -91,7 +91,8 @@ final class ExportChanges {
         MetaState.Counters counters = state.counters();
         long number = counters.nextAdmission();
         Export asked = command.export();
-        Export export = new Export(asked.volume(), asked.gateway(), asked.mode(), number);
+        Export export =
+                new Export(asked.volume(), asked.gateway(), asked.mode(), number, asked.audience());
         VolumeAccess after = cleared.withExport(export);
         if (command.migrationWindowMs() > 0) {
             after = Migrations.begun(after, number, export.gateway(), command.migrationWindowMs());

@@ -89,6 +89,7 @@ import io.mirach.model.ClusterImage;
     @JsonSubTypes.Type(value = TrustCommand.Invite.class, name = "invite"),
     @JsonSubTypes.Type(value = TrustCommand.Redeem.class, name = "redeem"),
     @JsonSubTypes.Type(value = TrustCommand.AddToken.class, name = "add-token"),
+    @JsonSubTypes.Type(value = TrustCommand.AddClient.class, name = "add-client"),
     @JsonSubTypes.Type(value = TrustCommand.Revoke.class, name = "revoke-access"),
     @JsonSubTypes.Type(value = TrustCommand.Rotate.class, name = "rotate-ca"),
     @JsonSubTypes.Type(value = TrustCommand.Certified.class, name = "certified"),

@@ -29,7 +29,7 @@ public record Security(
 
     // The trust travels whole, compressed, in one frame.
     private static final int MAX_TRUST_BYTES = 900_000;
-    private static final int BYTES_PER_GRANT = 60;
+    private static final long BYTES_PER_GRANT = 60;
     private static final int MAX_INVITATIONS = 2000;
 
     /**
@@ -225,8 +225,7 @@ public record Security(
                 throw new MirachException(
                                 ErrorCode.CONFLICT,
                                 kind + " '" + grant.name() + "' has a key already")
-                        .withRemedy(
-                                "choose another name; or get a code with --replace, which ends that key");
+                        .withRemedy("choose another name; or add --replace, which ends that key");
             }
             return;
         }

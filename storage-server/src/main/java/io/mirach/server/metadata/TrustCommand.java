@@ -3,9 +3,11 @@ package io.mirach.server.metadata;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.trust.Grant;
+import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Trust;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import java.util.List;
 
 /** Changes of who has access. The map's version stays as it is. */
 public sealed interface TrustCommand extends MetaCommand {
@@ -107,6 +109,15 @@ public sealed interface TrustCommand extends MetaCommand {
         @Override
         public String described() {
             return "token " + Trust.idOf(digest) + " for " + TrustCommand.described(grant);
+        }
+    }
+
+    record AddClient(String digest, String name, boolean replace, long nowMs)
+            implements TrustCommand {
+        @Override
+        public Security change(Security before) {
+            return before.grant(
+                    digest, new Grant(Role.CLIENT, name, List.of(), List.of(), 0), replace, nowMs);
         }
     }
 

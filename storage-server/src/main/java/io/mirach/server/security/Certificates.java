@@ -1,6 +1,7 @@
 package io.mirach.server.security;
 
 import io.mirach.model.trust.Grant;
+import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Sha256;
 import io.mirach.model.trust.Trust;
 import io.mirach.protocol.ErrorCode;
@@ -56,6 +57,8 @@ import org.bouncycastle.util.IPAddress;
 public final class Certificates {
     private static final Duration CA_LIFE = Duration.ofDays(25 * 365);
     private static final Duration LIFE = Duration.ofDays(90);
+    // Nothing renews it by itself.
+    private static final Duration CLIENT_LIFE = Duration.ofDays(730);
     // Clocks differ.
     private static final Duration BACKDATED = Duration.ofHours(1);
     private static final int SERIAL_BITS = 127;
@@ -186,15 +189,17 @@ public final class Certificates {
                         key,
                         Signer.of(authority),
                         now,
-                        LIFE,
+                        grant.role() == Role.CLIENT ? CLIENT_LIFE : LIFE,
                         builder ->
                                 builder.addExtension(
                                                 Extension.basicConstraints,
                                                 true,
                                                 new BasicConstraints(false))
+
+                                        // Not critical: QEMU would ask for key encipherment then.
                                         .addExtension(
                                                 Extension.keyUsage,
-                                                true,
+                                                false,
                                                 new KeyUsage(KeyUsage.digitalSignature))
                                         .addExtension(
                                                 Extension.extendedKeyUsage,

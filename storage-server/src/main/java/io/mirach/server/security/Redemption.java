@@ -79,7 +79,7 @@ public final class Redemption {
                                                 "the access was revoked meanwhile"));
         return new JoinView(
                 grant,
-                grant.role() == Role.NODE ? trust : trust.ofNodesAlone(),
+                trust.toldTo(grant.role()),
                 key.map(own -> TrustService.issue(security, grant, own, request.hosts(), now))
                         .orElse(""),
                 endpoints);

@@ -33,6 +33,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.stream.Stream;
 
 /** Answers the native requests about keys and certificates. Thread-safe; never blocks. */
 public final class TrustService {
@@ -107,9 +108,9 @@ public final class TrustService {
                                                                         .isPresent())
                                         .map(
                                                 trust ->
-                                                        caller.role() == Role.GATEWAY
-                                                                ? trust.ofNodesAlone()
-                                                                : trust)
+                                                        caller.isUnchecked()
+                                                                ? trust
+                                                                : trust.toldTo(caller.role()))
                                         .orElse(null));
     }
 
@@ -174,7 +175,9 @@ public final class TrustService {
                 security.trust().clusterId(),
                 grant,
                 key,
-                grant.role() == Role.NODE ? claimed : grant.hosts(),
+                grant.role() == Role.NODE
+                        ? claimed
+                        : Stream.concat(Stream.of(grant.name()), grant.hosts().stream()).toList(),
                 now);
     }
 

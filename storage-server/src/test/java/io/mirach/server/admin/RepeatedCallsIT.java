@@ -22,7 +22,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -244,7 +243,7 @@ class RepeatedCallsIT {
     void anExportAnswersWhenItsAttachmentIsLiveOrGone() throws Exception {
         create("disk");
         MirachClient gateway = cluster.client("gw1");
-        gateway.registerGateway(MetaFixtures.gateway("gw1"), List.of(), Optional.empty()).join();
+        gateway.registerGateway(MetaFixtures.gateway("gw1")).join();
         call(400, "POST volumes/disk/export?wait=soon {}");
         call(400, "POST volumes/disk/export?wait=2h {}");
         call(504, "POST volumes/disk/export?wait=100ms {}");

@@ -8,6 +8,8 @@ import static org.awaitility.Awaitility.await;
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.Routes;
+import io.mirach.admin.access.ClientRequest;
+import io.mirach.admin.access.ClientView;
 import io.mirach.admin.access.GrantRequest;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.client.transport.NodeConnections;
@@ -20,6 +22,7 @@ import io.mirach.protocol.Opcode;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.JoinCode;
 import io.mirach.tls.Keyring;
+import io.mirach.tls.Pem;
 import io.mirach.tls.Token;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
@@ -74,6 +77,16 @@ final class PermissionTable {
         }
         known.put("gateway", cluster.gateway("a-gateway"));
         known.put("node", Credentials.ofMachine(Keyring.open(cluster.stateDir(1))));
+        Keyring client = cluster.gatewayKeyring("nbd-client");
+        ClientView issued =
+                cluster.access()
+                        .certifyClient(
+                                new ClientRequest(
+                                        "a-client",
+                                        Pem.of(client.makeKey().getPublic()),
+                                        Optional.empty()));
+        client.join(known.get("node").keyring().trust().orElseThrow(), issued.certificate());
+        known.put("NBD client", Credentials.ofMachine(client));
         strangers.put(
                 "no token",
                 Credentials.ofCode(

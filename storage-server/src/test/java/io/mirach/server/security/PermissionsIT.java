@@ -33,6 +33,7 @@ import io.mirach.model.SnapshotName;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Role;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Opcode;
@@ -319,7 +320,8 @@ class PermissionsIT {
         assertThat(read(done(owner.openSnapshot(new SnapshotName("theirs", "secret"))), 0))
                 .isEqualTo(1);
         assertThat(key.keyring().trust().orElseThrow().grants().values())
-                .allMatch(grant -> grant.role() == Role.NODE);
+                .extracting(Grant::role)
+                .isSubsetOf(Role.NODE, Role.CLIENT);
     }
 
     private static ErrorCode readAs(NodeCaller caller, ReadRequest request) {

@@ -1,0 +1,226 @@
+package io.mirach.ops.clients;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * A closed cluster of real processes by the manual's commands, and real NBD clients. All run in a
+ * network namespace of their own, whose address is no loopback one: so they count as other hosts.
+ */
+class ClosedClusterIT {
+    private static final String NAMESPACE = "mirach-closed-" + ProcessHandle.current().pid();
+    private static final String HOST = "10.77.0.1";
+    private static final String NOBODY = "65534";
+    private static final Duration LIMIT = Duration.ofMinutes(3);
+
+    @TempDir Path folder;
+    private final List<Command.Running> started = new ArrayList<>();
+
+    @BeforeEach
+    void makeHost() throws IOException {
+        RealClient.require("ip", "setpriv", "qemu-io", "nbdinfo", "nbdcopy");
+        RealClient.requireRoot();
+        Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
+        Command.of("ip", "netns", "add", NAMESPACE).run(LIMIT);
+        inHost("ip", "link", "set", "lo", "up").run(LIMIT);
+        inHost("ip", "addr", "add", HOST + "/32", "dev", "lo").run(LIMIT);
+    }
+
+    @AfterEach
+    void stop() throws InterruptedException {
+        for (Command.Running running : started) {
+            running.close();
+            running.process().waitFor();
+        }
+        if (Files.exists(Path.of("/run/netns", NAMESPACE))) {
+            Command.of("ip", "netns", "del", NAMESPACE).run(LIMIT);
+        }
+    }
+
+    private static Command inHost(String... words) {
+        return Command.of(
+                Stream.concat(Stream.of("ip", "netns", "exec", NAMESPACE), Stream.of(words))
+                        .toList());
+    }
+
+    private Command mirach(String line) {
+        String launcher = Path.of(System.getProperty("mirach.home"), "bin", "mirach").toString();
+        return inHost(
+                        Stream.concat(
+                                        Stream.of(launcher),
+                                        Stream.of(line.split(" ", -1))
+                                                .map(word -> word.replace("~/", folder + "/")))
+                                .toArray(String[]::new))
+                .env("MIRACH_JAVA_OPTS", "-XX:TieredStopAtLevel=1")
+                .env("MIRACH_ENDPOINT", "")
+                .env("XDG_STATE_HOME", folder.toString())
+                .env("XDG_CONFIG_HOME", folder.toString());
+    }
+
+    private String asRoot(int node, String line) {
+        return mirach(line + " --endpoint unix:~/state-" + node + "/admin.sock").run(LIMIT);
+    }
+
+    /** The commands that one has printed, without the program's name. */
+    private static List<String> printed(String output) {
+        return output.lines()
+                .filter(line -> line.startsWith("mirach "))
+                .map(line -> line.substring("mirach ".length()))
+                .toList();
+    }
+
+    private void start(String what, String name, String yaml) throws IOException {
+        Files.writeString(
+                folder.resolve(name + ".yaml"),
+                ("name: " + name + "\n" + yaml).replace("~/", folder + "/").replace("HOST", HOST));
+        started.add(mirach(what + " start --config ~/" + name + ".yaml").start());
+    }
+
+    private void awaitFile(String name) {
+        await().atMost(LIMIT).until(() -> Files.exists(folder.resolve(name)));
+    }
+
+    private static String refused(Command command) {
+        Command.Result result = command.start().end(LIMIT);
+        assertThat(result.exitCode()).as(result.output()).isNotZero();
+        return result.output();
+    }
+
+    private String withTls(String export, String client) {
+        return "nbds://"
+                + HOST
+                + ":10809/"
+                + export
+                + "?tls-certificates="
+                + folder.resolve(client);
+    }
+
+    private void formCluster() throws IOException {
+        for (int node = 1; node <= 3; node++) {
+            start(
+                    "node",
+                    "node-" + node,
+                    """
+                    data-dirs: [~/disk-N]
+                    state-dir: ~/state-N
+                    http-address: HOST:74N0
+                    native-address: HOST:74N1
+                    raft-address: HOST:74N2
+                    """
+                            .replace("N", "" + node));
+        }
+        IntStream.rangeClosed(1, 3).forEach(node -> awaitFile("state-" + node + "/admin.sock"));
+        List<String> joins = printed(asRoot(1, "cluster init"));
+        asRoot(2, joins.get(0));
+        asRoot(3, joins.get(1));
+        mirach(printed(asRoot(3, "user add alice --role admin")).get(0)).run(LIMIT);
+        start(
+                "gateway",
+                "hv",
+                """
+                endpoints: [HOST:7410, HOST:7420]
+                listen: [unix://~/nbd.sock, tcp://HOST:10809]
+                state-dir: ~/state-hv
+                """);
+        mirach(
+                        printed(mirach("gateway add hv --host " + HOST).run(LIMIT)).get(0)
+                                + " --config ~/hv.yaml")
+                .run(LIMIT);
+    }
+
+    @Test
+    void eachClientGetsItsOwnVolumeAndNoOther() throws IOException {
+        formCluster();
+        for (String name : List.of("near", "far")) {
+            mirach("volume create " + name + " --size 8MiB").run(LIMIT);
+        }
+        for (String client : List.of("host7", "host8")) {
+            mirach("gateway client-cert " + client + " --dir ~/" + client).run(LIMIT);
+        }
+        await().atMost(LIMIT)
+                .until(() -> mirach("gateway ls").run(LIMIT), output -> output.contains("nbds://"));
+        assertThat(mirach("attach far --to host7 --gateway hv").run(LIMIT))
+                .contains("nbds://" + HOST + ":10809/far");
+        String own = "nbd+unix:///near?socket=" + folder.resolve("nbd/near.sock");
+        assertThat(mirach("attach near --owner " + NOBODY).run(LIMIT)).contains(own);
+
+        aVolumesSocketIsForItsOwner(own);
+        otherHostsNeedTheirCertificate();
+        aRevokedClientIsCutOff();
+    }
+
+    private void aVolumesSocketIsForItsOwner(String uri) {
+        assertThat(inHost("setpriv", "--reuid", NOBODY, "nbdinfo", "--size", uri).run(LIMIT))
+                .contains("8388608");
+        refused(inHost("setpriv", "--reuid", "65533", "nbdinfo", "--size", uri));
+        refused(inHost("nbdinfo", "--size", uri.replace("///near", "///far")));
+        refused(
+                inHost(
+                        "nbdinfo",
+                        "--size",
+                        "nbd+unix:///near?socket=" + folder.resolve("nbd.sock")));
+    }
+
+    private void otherHostsNeedTheirCertificate() throws IOException {
+        byte[] disk = new byte[8 << 20];
+        new Random(1).nextBytes(disk);
+        inHost(
+                        "nbdcopy",
+                        Files.write(folder.resolve("in"), disk).toString(),
+                        withTls("far", "host7"))
+                .run(LIMIT);
+        inHost("nbdcopy", withTls("far", "host7"), folder.resolve("out").toString()).run(LIMIT);
+        assertThat(folder.resolve("out")).hasSameBinaryContentAs(folder.resolve("in"));
+
+        assertThat(inHost("nbdinfo", "--list", withTls("", "host7")).run(LIMIT))
+                .contains("export=\"far\"")
+                .doesNotContain("near");
+        assertThat(inHost("nbdinfo", "--list", withTls("", "host8")).run(LIMIT))
+                .doesNotContain("export=");
+        refused(inHost("nbdinfo", "--size", withTls("far", "host8")));
+        assertThat(refused(inHost("nbdinfo", "--size", "nbd://" + HOST + ":10809/far")))
+                .contains("TLS");
+    }
+
+    private void aRevokedClientIsCutOff() {
+        List<String> words =
+                new ArrayList<>(
+                        List.of(
+                                "stdbuf",
+                                "-oL",
+                                "qemu-io",
+                                "--object",
+                                "tls-creds-x509,id=tls,endpoint=client,dir="
+                                        + folder.resolve("host7"),
+                                "--image-opts",
+                                "driver=nbd,server.type=inet,server.host="
+                                        + HOST
+                                        + ",server.port=10809,export=far,tls-creds=tls,tls-hostname=hv"));
+        for (int i = 0; i < 1000; i++) {
+            words.addAll(List.of("-c", "write 0 4k", "-c", "sleep 200"));
+        }
+        Command.Running guest = inHost(words.toArray(String[]::new)).start();
+        started.add(guest);
+        await().atMost(LIMIT).until(guest::output, output -> output.contains("wrote 4096"));
+
+        mirach("access revoke client host7").run(LIMIT);
+
+        await().atMost(LIMIT).until(guest::output, output -> output.contains("write failed"));
+        refused(inHost("nbdinfo", "--size", withTls("far", "host7")));
+    }
+}

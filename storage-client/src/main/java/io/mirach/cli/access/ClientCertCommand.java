@@ -1,0 +1,107 @@
+package io.mirach.cli.access;
+
+import io.mirach.admin.access.AccessClient;
+import io.mirach.admin.access.ClientRequest;
+import io.mirach.admin.access.ClientView;
+import io.mirach.cli.ClusterChoice;
+import io.mirach.cli.ExitCode;
+import io.mirach.cli.MirachCommand;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import io.mirach.tls.Pem;
+import io.mirach.tls.PrivateFiles;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.security.KeyPair;
+import java.security.PublicKey;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code mirach gateway client-cert}. */
+@Command(
+        name = "client-cert",
+        description = {
+            "Give an NBD client on another host its certificate, in files as QEMU and libnbd name them.",
+            "The key is made here. The certificate lasts two years; repeat the command to renew it."
+        },
+        footer = {
+            "",
+            "Example:",
+            "  mirach gateway client-cert host7 --dir /etc/pki/qemu",
+            "  mirach attach vm1 --to host7"
+        })
+final class ClientCertCommand implements Callable<Integer> {
+    private static final String KEY = "client-key.pem";
+    private static final String CERTIFICATE = "client-cert.pem";
+
+    @Spec CommandSpec spec;
+
+    @Parameters(paramLabel = "NAME", description = "As 'mirach attach --to' is to name it.")
+    String name;
+
+    @Option(
+            names = "--dir",
+            required = true,
+            paramLabel = "FOLDER",
+            description = "Gets ca-cert.pem, client-cert.pem and client-key.pem.")
+    Path folder;
+
+    @Option(names = "--replace", description = "A client of that name has another key, which ends.")
+    boolean replace;
+
+    @Option(names = "--endpoint", paramLabel = "NODES", description = "As for other commands.")
+    Optional<String> endpoint = Optional.empty();
+
+    @Override
+    public Integer call() {
+        AccessClient cluster =
+                new AccessClient(
+                        new ClusterChoice(MirachCommand.contextOf(spec), endpoint).client());
+        ClientView issued;
+        try {
+            PrivateFiles.makeFolder(folder);
+            issued =
+                    cluster.certifyClient(
+                            new ClientRequest(name, Pem.of(ownKey()), Optional.of(replace)));
+            PrivateFiles.replace(folder.resolve("ca-cert.pem"), issued.authority());
+            PrivateFiles.replace(folder.resolve(CERTIFICATE), issued.certificate());
+        } catch (IOException e) {
+            throw new MirachException(
+                    ErrorCode.INVALID_ARGUMENT, "cannot write to " + folder + ": " + e, e);
+        } catch (IllegalArgumentException e) {
+            throw new MirachException(ErrorCode.INVALID_ARGUMENT, e.getMessage(), e);
+        }
+        PrintWriter out = spec.commandLine().getOut();
+        out.println(
+                folder
+                        + " has the certificate of client "
+                        + name
+                        + ", until "
+                        + Pem.certificates(issued.certificate()).get(0).getNotAfter().toInstant());
+        out.flush();
+        return ExitCode.OK.number();
+    }
+
+    /** One that is there stays, so that guests keep their connections. */
+    private PublicKey ownKey() throws IOException {
+        Optional<String> kept = PrivateFiles.read(folder.resolve(KEY));
+        if (kept.isEmpty()) {
+            KeyPair made = Pem.newKey();
+            PrivateFiles.replace(folder.resolve(KEY), Pem.of(made));
+            return made.getPublic();
+        }
+        try {
+            return Pem.publicKey(kept.get());
+        } catch (IllegalArgumentException e) {
+            throw new MirachException(
+                            ErrorCode.CONFLICT, folder.resolve(KEY) + " is not Mirach's", e)
+                    .withRemedy("name another folder");
+        }
+    }
+}
