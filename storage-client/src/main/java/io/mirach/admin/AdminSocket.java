@@ -2,8 +2,8 @@ package io.mirach.admin;
 
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.net.ConnectException;
 import java.net.UnixDomainSocketAddress;
@@ -59,7 +59,8 @@ record AdminSocket(Path socket) implements Doors, Doors.Door {
                             .completeOnTimeout(true, timeout.toMillis(), TimeUnit.MILLISECONDS);
             late.thenRun(() -> close(channel));
             try {
-                OutputStream out = Channels.newOutputStream(channel);
+                // In one piece: a node that refuses the request may not wait for its body.
+                ByteArrayOutputStream out = new ByteArrayOutputStream();
                 String head =
                         call.method()
                                 + " "
@@ -69,6 +70,7 @@ record AdminSocket(Path socket) implements Doors, Doors.Door {
                                 + "\r\n\r\n";
                 out.write(head.getBytes(StandardCharsets.UTF_8));
                 out.write(body);
+                out.writeTo(Channels.newOutputStream(channel));
                 return parse(
                         new String(
                                 Channels.newInputStream(channel).readAllBytes(),

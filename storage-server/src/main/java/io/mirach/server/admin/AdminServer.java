@@ -249,6 +249,7 @@ public final class AdminServer implements AutoCloseable {
         config.routes.exception(
                 HttpResponseException.class,
                 (e, request) -> {
+                    ApiCallers.skipBody(request);
                     request.status(e.getStatus());
                     answer(
                             request,
@@ -260,6 +261,7 @@ public final class AdminServer implements AutoCloseable {
         config.routes.exception(
                 Exception.class,
                 (e, request) -> {
+                    ApiCallers.skipBody(request);
                     MirachException failure;
                     if (e instanceof MirachException known) {
                         failure = known;

@@ -22,6 +22,8 @@ import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Says who sent a request to the HTTP API, and refuses those who lack a permission. Thread-safe.
@@ -30,6 +32,8 @@ final class ApiCallers {
     /** By which a node that passes a request on names its caller. Only nodes are believed. */
     static final String HEADER = "Mirach-Caller";
 
+    private static final Logger LOG = LoggerFactory.getLogger(ApiCallers.class);
+    private static final int MAX_SKIPPED_BYTES = 64 << 10;
     private static final String ATTRIBUTE = "mirach.caller";
     private static final String CERTIFICATES = "jakarta.servlet.request.X509Certificate";
     private static final Pattern BEARER = Pattern.compile("(?i)Bearer +(.*)");
@@ -49,6 +53,21 @@ final class ApiCallers {
     /** After {@link #identify}. */
     static Caller of(Context request) {
         return request.attribute(ATTRIBUTE);
+    }
+
+    /**
+     * Before a refusal. A caller who is still sending would else find the connection closed, and
+     * not learn why. Nobody waits for a stranger.
+     */
+    static void skipBody(Context request) {
+        Caller caller = of(request);
+        if (caller != null && caller.role() != Role.STRANGER) {
+            try {
+                request.req().getInputStream().readNBytes(MAX_SKIPPED_BYTES);
+            } catch (IOException gone) {
+                LOG.debug("the caller of {} has gone", request.path(), gone);
+            }
+        }
     }
 
     /** As the audit log names it. */

@@ -171,7 +171,7 @@ final class PermissionTable {
                             .forEach(
                                     caller ->
                                             allowed.add(
-                                                    !REFUSALS.contains(
+                                                    isLetIn(
                                                             codeOf(
                                                                     () ->
                                                                             caller.calls()
@@ -189,6 +189,13 @@ final class PermissionTable {
             }
         }
         return table.toString();
+    }
+
+    private static boolean isLetIn(ErrorCode answer) {
+        assertThat(answer.handling())
+                .as("the node has answered")
+                .isNotEqualTo(ErrorCode.Handling.UNKNOWN);
+        return !REFUSALS.contains(answer);
     }
 
     private static boolean exists(AdminClient client, AdminCall call) {
@@ -230,7 +237,7 @@ final class PermissionTable {
                         .forEach(
                                 (opcode, code) ->
                                         allowed.computeIfAbsent(opcode, none -> new ArrayList<>())
-                                                .add(!REFUSALS.contains(code)));
+                                                .add(isLetIn(code)));
             }
             Stream.concat(Stream.of(Credentials.NONE), strangers.values().stream())
                     .forEach(
