@@ -64,15 +64,19 @@ public final class ClusterChoice {
     }
 
     private Path socket() {
-        return named.filter(text -> text.startsWith(SOCKET_PREFIX))
+        return named.filter(ClusterChoice::namesSocket)
                 .map(text -> Path.of(text.substring(SOCKET_PREFIX.length())))
                 .orElse(USUAL_SOCKET);
     }
 
     /** Whether ports of nodes are named, by the option, the variable or a dev cluster. */
     public boolean namesPorts() {
-        return named.map(text -> !text.startsWith(SOCKET_PREFIX))
-                .orElseGet(() -> Files.exists(devEndpoints()));
+        return named.map(text -> !namesSocket(text)).orElseGet(() -> Files.exists(devEndpoints()));
+    }
+
+    /** A host may be named unix, too. */
+    private static boolean namesSocket(String text) {
+        return text.startsWith(SOCKET_PREFIX) && !text.matches(SOCKET_PREFIX + "\\d+\\s*(,.*)?");
     }
 
     private Path devEndpoints() {

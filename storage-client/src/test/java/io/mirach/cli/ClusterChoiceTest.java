@@ -62,6 +62,8 @@ class ClusterChoiceTest {
                 .endsWith("'/var/lib/mirach/node/admin.sock'");
         assertThat(choice(Map.of(), "unix:/srv/admin.sock").ofThisNode().curl())
                 .endsWith("'/srv/admin.sock'");
+        assertThat(choice(Map.of(), "unix:7480").endpoints())
+                .containsExactly(new HttpEndpoint("unix", 7480));
     }
 
     @Test
