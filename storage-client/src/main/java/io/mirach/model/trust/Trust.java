@@ -29,7 +29,7 @@ public record Trust(
 
     /** What people call a key or token by. It is no secret. */
     public static String idOf(String digest) {
-        return digest.substring(0, ID_CHARS);
+        return digest.substring(0, Math.min(ID_CHARS, digest.length()));
     }
 
     /** Public keys are no secrets, so none counts as a token. */

@@ -32,6 +32,8 @@ public sealed interface TrustCommand extends MetaCommand {
             return to(state, change(state.security().get()));
         } catch (MirachException e) {
             return MetaTransition.refuse(state, e.code(), e.getMessage(), e.remedy());
+        } catch (IllegalArgumentException e) {
+            return MetaTransition.refuse(state, ErrorCode.INVALID_ARGUMENT, e.getMessage());
         }
     }
 

@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sends the audit log to a syslog daemon by TCP, while this node leads the meta group. It goes on
- * from a logged cursor, so a record may come twice and none is left out. It has a thread of its
- * own, on which it blocks: a daemon that is away holds up nothing else.
+ * from a logged cursor, so a record may come twice, and none that is kept is left out. It has a
+ * thread of its own, on which it blocks: a daemon that is away holds up nothing else.
  */
 public final class AuditFeed implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AuditFeed.class);

@@ -10,6 +10,8 @@ import io.mirach.model.LayerId;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Slot;
 import io.mirach.model.VolumeId;
+import io.mirach.model.trust.Grant;
+import io.mirach.model.trust.Role;
 import io.mirach.protocol.Json;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
@@ -113,6 +115,19 @@ final class RandomCommands {
             return JSON.numberNode(1 + random.nextInt(4));
         } else if (type == int.class || type == Integer.class) {
             return JSON.numberNode((int) NUMBERS[random.nextInt(NUMBERS.length)]);
+        } else if (type == Grant.class && random.nextInt(8) > 0) {
+            // Hardly any that is drawn field by field is one.
+            Role role =
+                    List.of(Role.NODE, Role.GATEWAY, Role.ADMIN, Role.AUDITOR)
+                            .get(random.nextInt(4));
+            return Json.mapper()
+                    .valueToTree(
+                            new Grant(
+                                    role,
+                                    TEXTS[random.nextInt(4)],
+                                    List.of(),
+                                    List.of(),
+                                    NUMBERS[random.nextInt(NUMBERS.length)]));
         } else if (type == MetaCommand.class) {
             return next(kinds().get(random.nextInt(kinds().size())));
         } else if (type.isRecord()) {
