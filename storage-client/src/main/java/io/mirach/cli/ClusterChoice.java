@@ -70,8 +70,13 @@ public final class ClusterChoice {
     }
 
     /** Whether ports of nodes are named, by the option, the variable or a dev cluster. */
-    public boolean namesPorts() {
+    private boolean namesPorts() {
         return named.map(text -> !namesSocket(text)).orElseGet(() -> Files.exists(devEndpoints()));
+    }
+
+    /** Whether an admin socket is named, or no port is and this machine has a node's state-dir. */
+    public boolean meansThisNode() {
+        return !namesPorts() && (named.isPresent() || Files.exists(USUAL_SOCKET.getParent()));
     }
 
     /** A host may be named unix, too. */

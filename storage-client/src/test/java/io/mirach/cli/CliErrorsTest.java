@@ -1,6 +1,7 @@
 package io.mirach.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.mirach.admin.FakeAdminServer;
 import io.mirach.protocol.ErrorCode;
@@ -19,6 +20,14 @@ class CliErrorsTest {
 
     private CliRun run(Map<String, String> environment, String... args) {
         return CliRun.of(CliRun.context(environment, home, new FakeClock()), CliRun.COMMANDS, args);
+    }
+
+    @Test
+    void aClusterIsNotFormedWithoutEndpointAndNode() {
+        assumeThat(Path.of("/var/lib/mirach/node").toFile().exists()).isFalse();
+        CliRun run = run(Map.of(), "cluster", "init");
+        assertThat(run.exitCode()).isEqualTo(2);
+        assertThat(run.err()).contains("no endpoint is given");
     }
 
     @Test

@@ -71,7 +71,7 @@ public final class ClusterCommands {
 
         @Override
         protected boolean isForThisNode() {
-            return !api.choice().namesPorts();
+            return api.choice().meansThisNode();
         }
 
         private FoundRequest founding() {
