@@ -378,6 +378,11 @@ public final class AdminClient {
         calls.call(AdminCall.delete(Routes.deferred(Routes.deletion(name, now, withSnapshots))));
     }
 
+    public EncryptionView encryption(String volume) {
+        return calls.one(
+                AdminCall.get(Routes.path(Routes.VOLUME_ENCRYPTION, volume)), EncryptionView.class);
+    }
+
     public VolumeView renameVolume(String name, RenameRequest request) {
         return calls.one(
                 AdminCall.post(Routes.path(Routes.VOLUME_RENAME, name), request), VolumeView.class);

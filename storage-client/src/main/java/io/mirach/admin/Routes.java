@@ -122,6 +122,9 @@ public final class Routes {
     /** GET array of {@link VolumeView}; POST {@link CreateVolumeRequest} -> VolumeView. */
     public static final String VOLUMES = "/v1/volumes";
 
+    /** GET {@link EncryptionView}. */
+    public static final String VOLUME_ENCRYPTION = "/v1/volumes/{name}/encryption";
+
     /** POST {@link RenameRequest} -> {@link VolumeView}. */
     public static final String VOLUME_RENAME = "/v1/volumes/{name}/rename";
 

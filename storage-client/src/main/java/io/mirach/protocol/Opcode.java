@@ -63,7 +63,9 @@ public enum Opcode {
     /** What the receiver says of its key, its trust, its callers and its audit log. */
     INSPECT(64, Permission.REPLICATE),
     /** Whether a caller may use the blocks of a volume; to a member of the meta group. */
-    MAY_USE(65, Permission.REPLICATE);
+    MAY_USE(65, Permission.REPLICATE),
+    /** As READ, but the head needs no epoch: for a look at what a volume begins with. */
+    PEEK(66, Permission.REPLICATE);
 
     private final int number;
     private final Permission permission;

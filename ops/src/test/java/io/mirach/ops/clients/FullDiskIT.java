@@ -102,7 +102,8 @@ class FullDiskIT {
     void guestIsPausedWhileADiskIsFullAndMissesNothing() throws Exception {
         GuestImage image = GuestImage.pack(work);
         cluster.mirach("volume", "create", "guest", "--size", "64MiB");
-        String disk = "server.type=unix,server.path=" + cluster.dir().resolve("nbd.sock");
+        String disk =
+                "driver=nbd,server.type=unix,server.path=" + cluster.dir().resolve("nbd.sock");
         try (QemuGuest guest = new QemuGuest(work, "g", image, "churn", disk + ",export=guest")) {
             guest.awaitRoundAfter(5);
             SmallDisk follower = disks.get(follower() - 1);

@@ -13,10 +13,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * A guest that writes and checks all the time moves from one QEMU to another, whose disks are the
- * same volume behind two gateways.
+ * same volume behind two gateways. It holds LUKS.
  */
 class LiveMigrationIT {
     private static final Duration SOON = Duration.ofMinutes(1);
+    private static final String KEY = "secret,id=key,data=passphrase";
 
     @TempDir Path work;
 
@@ -31,14 +32,35 @@ class LiveMigrationIT {
                     .atMost(SOON)
                     .until(() -> cluster.mirach("gateway", "ls").matches("(?s).*host7.*host8.*"));
             cluster.mirach("attach", "guest", "--gateway", "host7");
-            try (QemuGuest source = new QemuGuest(work, "source", image, "churn", disk("host7"))) {
+            Command.of(
+                            "qemu-img",
+                            "create",
+                            "--object",
+                            KEY,
+                            "-f",
+                            "luks",
+                            "-o",
+                            "key-secret=key,iter-time=10",
+                            "nbd+unix:///guest?socket=" + work.resolve("host7/nbd.sock"),
+                            "1M")
+                    .run(SOON);
+            try (QemuGuest source =
+                    new QemuGuest(work, "source", image, "churn", disk("host7"), "-object", KEY)) {
                 source.awaitRoundAfter(20);
                 cluster.mirach(
                         "attach", "guest", "--gateway", "host8", "--migrate", "--window", "5m");
                 String way = "unix:" + work.resolve("migration");
                 try (QemuGuest target =
                         new QemuGuest(
-                                work, "target", image, "churn", disk("host8"), "-incoming", way)) {
+                                work,
+                                "target",
+                                image,
+                                "churn",
+                                disk("host8"),
+                                "-object",
+                                KEY,
+                                "-incoming",
+                                way)) {
                     long before = source.lastRound();
                     source.control("migrate", Map.of("uri", way));
                     source.awaitStatus("postmigrate");
@@ -69,8 +91,8 @@ class LiveMigrationIT {
     }
 
     private String disk(String gateway) {
-        return "server.type=unix,server.path="
+        return "driver=luks,key-secret=key,file.driver=nbd,file.server.type=unix,file.server.path="
                 + work.resolve(gateway).resolve("nbd.sock")
-                + ",export=guest";
+                + ",file.export=guest";
     }
 }

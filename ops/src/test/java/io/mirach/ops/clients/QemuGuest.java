@@ -40,7 +40,7 @@ final class QemuGuest implements AutoCloseable {
 
     /**
      * @param name names its files in {@code folder}, whose path must be short
-     * @param disk options of QEMU's NBD driver
+     * @param disk options of QEMU's -blockdev
      * @param more further options of QEMU
      */
     QemuGuest(Path folder, String name, GuestImage image, String step, String disk, String... more)
@@ -56,7 +56,7 @@ final class QemuGuest implements AutoCloseable {
                         "-display",
                         "none",
                         "-blockdev",
-                        "driver=nbd,node-name=disk0,cache.direct=on," + disk,
+                        "node-name=disk0,cache.direct=on," + disk,
                         "-device",
                         "virtio-blk-pci,id=vda,drive=disk0,werror=stop,rerror=stop",
                         "-chardev",

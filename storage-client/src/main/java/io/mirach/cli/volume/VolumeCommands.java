@@ -2,16 +2,13 @@ package io.mirach.cli.volume;
 
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
-import io.mirach.admin.AttachmentView;
 import io.mirach.admin.CreateVolumeRequest;
-import io.mirach.admin.ExportView;
 import io.mirach.admin.ParentView;
 import io.mirach.admin.Routes;
 import io.mirach.admin.VolumeView;
 import io.mirach.cli.ByteSize;
 import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.ListCommand;
-import io.mirach.cli.ReadCommand;
 import io.mirach.cli.Table;
 import io.mirach.cli.Wording;
 import io.mirach.model.Volume;
@@ -40,7 +37,7 @@ import picocli.CommandLine.Parameters;
             VolumeCloneCommand.class,
             VolumeFlattenCommand.class,
             VolumeCommands.Ls.class,
-            VolumeCommands.Show.class,
+            VolumeShowCommand.class,
             VolumeDuCommand.class,
             VolumeSetCommand.class,
             VolumeResizeCommand.class,
@@ -238,100 +235,10 @@ public final class VolumeCommands {
         }
     }
 
-    private static String stored(VolumeView v) {
+    static String stored(VolumeView v) {
         return v.allocatedBytes().isPresent()
                 ? ByteSize.format(v.allocatedBytes().getAsLong())
                 : "";
-    }
-
-    @Command(
-            name = "show",
-            description = "Show one volume.",
-            footer = {"", "Example:", "  mirach volume show vm1"})
-    static final class Show extends ReadCommand<VolumeView> {
-        @Parameters(paramLabel = "VOLUME", description = "Its name.")
-        String name;
-
-        @Override
-        protected AdminCall request() {
-            return AdminCall.get(Routes.path(Routes.VOLUME, checkedName(name)));
-        }
-
-        @Override
-        protected VolumeView fetch(AdminClient client) {
-            return client.volume(checkedName(name));
-        }
-
-        @Override
-        protected void print(VolumeView v, PrintWriter out) {
-            out.println("name              " + v.name());
-            out.println("id                " + v.id());
-            out.println("state             " + v.state());
-            out.println(
-                    "size              "
-                            + ByteSize.format(v.sizeBytes())
-                            + " ("
-                            + v.sizeBytes()
-                            + " bytes)"
-                            + v.resizingToBytes()
-                                    .map(to -> ", becoming " + ByteSize.format(to))
-                                    .orElse(""));
-            out.println(
-                    "stored            "
-                            + (v.allocatedBytes().isPresent()
-                                    ? stored(v) + ", on three nodes each"
-                                    : "not known at the moment; see 'mirach status'"));
-            out.println("extent size       " + ByteSize.format(v.extentBytes()));
-            out.println("created           " + Wording.moment(v.createdAtMs()));
-            out.println("strict reads      " + (v.strictReads() ? "on" : "off"));
-            out.println("limits            " + Wording.of(v.limits()));
-            out.println("snapshots         " + v.snapshots());
-            v.parent()
-                    .ifPresent(
-                            parent ->
-                                    out.println(
-                                            "clone of          "
-                                                    + parent
-                                                    + (parent.flattening()
-                                                            ? ", being made independent"
-                                                            : "")));
-            out.println("schedule          " + SnapshotScheduleCommand.wording(v.schedule()));
-            out.println("project           " + v.labels().project());
-            if (!v.labels().tags().isEmpty()) {
-                out.println("tags              " + LabelOptions.wording(v.labels()));
-            }
-            out.println(
-                    "placement groups  "
-                            + v.placementGroups().stream()
-                                    .map(pg -> "pg" + pg)
-                                    .collect(Collectors.joining(" ")));
-            for (ExportView e : v.exports()) {
-                out.println(
-                        "ordered at        gateway "
-                                + e.gateway()
-                                + " ("
-                                + Wording.of(e.mode())
-                                + ")");
-            }
-            if (v.attachments().isEmpty()) {
-                out.println("attachment        none");
-            }
-            for (AttachmentView a : v.attachments()) {
-                out.println(
-                        "attachment        "
-                                + a.state()
-                                + " at gateway "
-                                + a.gateway()
-                                + " ("
-                                + Wording.of(a.mode())
-                                + ", epoch "
-                                + a.epoch()
-                                + ", since "
-                                + Wording.moment(a.grantedAtMs())
-                                + ")");
-                a.nbdUris().forEach(uri -> out.println("nbd               " + uri));
-            }
-        }
     }
 
     @Command(

@@ -5,6 +5,7 @@ import static io.mirach.cli.volume.VolumeViews.held;
 import static io.mirach.cli.volume.VolumeViews.volume;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mirach.admin.EncryptionView;
 import io.mirach.admin.ParentView;
 import io.mirach.admin.VolumeView;
 import io.mirach.cli.CliOnFakeServer;
@@ -79,7 +80,24 @@ class VolumeCommandsTest extends CliOnFakeServer {
                         "size              10 GiB (10737418240 bytes)\n",
                         "placement groups  pg1 pg2 pg3\n",
                         "attachment        LIVE at gateway gw (rw, epoch 5",
-                        "nbd               nbd://h:10809/vm1\n");
+                        "nbd               nbd://h:10809/vm1\n",
+                        "encryption        not known");
+    }
+
+    @Test
+    void showWarnsOfLuksThatEncryptsNothing() {
+        server.on("GET /v1/volumes/vm1", free())
+                .on(
+                        "GET /v1/volumes/vm1/encryption",
+                        new EncryptionView(
+                                Optional.of(
+                                        new EncryptionView.Luks(
+                                                2,
+                                                false,
+                                                Optional.of("cipher_null-ecb"),
+                                                Optional.empty()))));
+        assertThat(run("volume", "show", "vm1").out())
+                .contains("encryption        LUKS2, cipher_null-ecb (PLAIN TEXT)\n");
     }
 
     @Test

@@ -4,7 +4,7 @@ import io.mirach.admin.ClusterView;
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.model.trust.Caller;
 import io.mirach.server.cluster.AttachmentTerms;
-import io.mirach.server.cluster.ChangedBlocks;
+import io.mirach.server.cluster.BlockQueries;
 import io.mirach.server.cluster.ClusterMap;
 import io.mirach.server.cluster.ClusterService;
 import io.mirach.server.cluster.HeartbeatReply;
@@ -39,7 +39,7 @@ public final class ClusterAdmin {
             AttachmentTerms terms,
             ClusterService service,
             StoredBytesSurvey survey,
-            ChangedBlocks changedBlocks,
+            BlockQueries blockQueries,
             Verification verification,
             Scrubs scrubs,
             Outlook outlook,
@@ -132,8 +132,12 @@ public final class ClusterAdmin {
                 parts.clock());
     }
 
+    EncryptionAdmin encryptionAdmin() {
+        return new EncryptionAdmin(leader, parts.blockQueries());
+    }
+
     SnapshotAdmin snapshotAdmin() {
-        return new SnapshotAdmin(leader, creations(), parts.changedBlocks(), parts.clock());
+        return new SnapshotAdmin(leader, creations(), parts.blockQueries(), parts.clock());
     }
 
     CloneAdmin cloneAdmin() {

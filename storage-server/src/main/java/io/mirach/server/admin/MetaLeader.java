@@ -37,6 +37,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
  * The meta leader as the parts of the admin API use it: they read its map, log changes and wait for
@@ -49,6 +50,7 @@ final class MetaLeader {
     private static final long READY_TIMEOUT_MS = 5_000;
     private static final long POLL_HEARTBEATS_MS = 100;
     static final long SURVEY_TIMEOUT_MS = 10_000;
+    private static final int MAP_TRIES = 5;
 
     private final ClusterMap map;
     private final MetaGroup meta;
@@ -266,6 +268,24 @@ final class MetaLeader {
                 return image();
             }
             throw e;
+        }
+    }
+
+    /** Repeats a question to placement groups that looks at the map first, if that map was old. */
+    static <T> T byNewestMap(Supplier<T> question) {
+        for (int tries = 1; ; tries++) {
+            try {
+                return question.get();
+            } catch (MirachException e) {
+                // A snapshot was taken, or a slot moved, since the map that was looked at.
+                boolean mapWasOld =
+                        e.code() == ErrorCode.STALE_LAYER
+                                || e.code() == ErrorCode.UNKNOWN_LAYER
+                                || e.code() == ErrorCode.WRONG_PG;
+                if (!mapWasOld || tries == MAP_TRIES) {
+                    throw e;
+                }
+            }
         }
     }
 

@@ -19,7 +19,7 @@ import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.data.BlockStatusReply;
-import io.mirach.server.cluster.ChangedBlocks;
+import io.mirach.server.cluster.BlockQueries;
 import io.mirach.server.cluster.ClusterService;
 import io.mirach.server.metadata.SnapshotCommand;
 import java.time.Clock;
@@ -37,7 +37,6 @@ final class SnapshotAdmin {
     private static final Duration MAX_LOCK = Duration.ofDays(3660);
 
     private static final int MAX_RANGES = 16 << 10;
-    private static final int CHANGES_TRIES = 5;
     private static final long CHANGES_TIMEOUT_MS = 20_000;
 
     // A placement group that answers at all seals within less.
@@ -45,14 +44,13 @@ final class SnapshotAdmin {
 
     private final MetaLeader leader;
     private final Creations creations;
-    private final ChangedBlocks changedBlocks;
+    private final BlockQueries blockQueries;
     private final Clock clock;
 
-    SnapshotAdmin(
-            MetaLeader leader, Creations creations, ChangedBlocks changedBlocks, Clock clock) {
+    SnapshotAdmin(MetaLeader leader, Creations creations, BlockQueries blockQueries, Clock clock) {
         this.leader = leader;
         this.creations = creations;
-        this.changedBlocks = changedBlocks;
+        this.blockQueries = blockQueries;
         this.clock = clock;
     }
 
@@ -82,20 +80,7 @@ final class SnapshotAdmin {
 
     /** What changed since a snapshot, from an offset on, as much as fits one answer. */
     ChangesView changes(SnapshotName from, IfMatch guard, Optional<String> to, long offsetBytes) {
-        for (int tries = 1; ; tries++) {
-            try {
-                return changesByMap(from, guard, to, offsetBytes);
-            } catch (MirachException e) {
-                // A snapshot was taken, or a slot moved, since the map that was looked at.
-                boolean mapWasOld =
-                        e.code() == ErrorCode.STALE_LAYER
-                                || e.code() == ErrorCode.UNKNOWN_LAYER
-                                || e.code() == ErrorCode.WRONG_PG;
-                if (!mapWasOld || tries == CHANGES_TRIES) {
-                    throw e;
-                }
-            }
-        }
+        return MetaLeader.byNewestMap(() -> changesByMap(from, guard, to, offsetBytes));
     }
 
     private ChangesView changesByMap(
@@ -118,7 +103,7 @@ final class SnapshotAdmin {
         BlockRange range = new BlockRange(firstBlock, sizeBytes / Block.BYTES - firstBlock);
         BlockStatusReply found =
                 MetaLeader.join(
-                        changedBlocks.between(volume, base, version, range, MAX_RANGES),
+                        blockQueries.changes(volume, base, version, range, MAX_RANGES),
                         CHANGES_TIMEOUT_MS);
         List<ChangesView.Range> ranges =
                 found.allocated().stream()

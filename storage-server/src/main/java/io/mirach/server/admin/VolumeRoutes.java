@@ -42,6 +42,10 @@ final class VolumeRoutes {
                 Routes.VOLUME,
                 Permission.SEE_VOLUMES,
                 (admin, request) -> admin.volumeAdmin().one(NamedVolume.of(request)));
+        routes.get(
+                Routes.VOLUME_ENCRYPTION,
+                Permission.SEE_VOLUMES,
+                (admin, request) -> admin.encryptionAdmin().of(NamedVolume.of(request)));
         routes.post(
                 Routes.VOLUMES,
                 Permission.CHANGE_VOLUMES,

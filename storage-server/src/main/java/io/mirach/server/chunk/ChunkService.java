@@ -127,6 +127,11 @@ public final class ChunkService implements AutoCloseable {
                                 .thenApply(
                                         reply -> BlockStatusReplyCodec.encode(reply, allocator)));
         handlers.put(
+                Opcode.PEEK,
+                (caller, body) ->
+                        answer(body, ReadRequestCodec::decode, request -> read(request, true))
+                                .thenApply(blocks -> ReadReplyCodec.encode(blocks, allocator)));
+        handlers.put(
                 Opcode.GROUP_ORDER,
                 (caller, body) ->
                         empty(
@@ -293,8 +298,12 @@ public final class ChunkService implements AutoCloseable {
 
     /** Reads blocks; the caller owns the reply's data. */
     public CompletableFuture<ReadReply> read(ReadRequest request) {
+        return read(request, false);
+    }
+
+    private CompletableFuture<ReadReply> read(ReadRequest request, boolean contentStays) {
         ReadTarget target =
-                new ReadTarget(request.volume(), request.epoch(), request.layer(), false);
+                new ReadTarget(request.volume(), request.epoch(), request.layer(), contentStays);
         return onReader(
                 request.placementGroup(),
                 target,

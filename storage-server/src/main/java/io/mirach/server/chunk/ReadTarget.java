@@ -13,7 +13,7 @@ import java.util.Optional;
  * latter needs no attachment: it never changes, so nobody can read in it what came after him, and
  * nobody writes to it.
  *
- * @param contentStays nothing that is in blocks is told: then the head needs none either
+ * @param contentStays no client is told what is in blocks: then the head needs none either
  */
 record ReadTarget(VolumeId volume, Optional<Epoch> epoch, LayerId layer, boolean contentStays) {
     /** The layers to read, newest first; fails if this may not be read. */

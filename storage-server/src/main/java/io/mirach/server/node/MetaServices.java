@@ -6,7 +6,7 @@ import io.mirach.protocol.Opcode;
 import io.mirach.raft.RoleChange;
 import io.mirach.server.admin.ClusterAdmin;
 import io.mirach.server.cluster.AttachmentTerms;
-import io.mirach.server.cluster.ChangedBlocks;
+import io.mirach.server.cluster.BlockQueries;
 import io.mirach.server.cluster.ClusterService;
 import io.mirach.server.cluster.GroupOrders;
 import io.mirach.server.cluster.HeartbeatReply;
@@ -127,7 +127,7 @@ final class MetaServices implements MetadataStateMachine.Listener {
                         terms,
                         service,
                         survey,
-                        new ChangedBlocks(links.routing()),
+                        new BlockQueries(links.routing()),
                         verification,
                         scrubs,
                         leadership,

@@ -162,6 +162,7 @@ class RepeatedCallsIT {
                         "POST %s/settings {}",
                         "POST %s/schedule {}",
                         "POST %s/flatten",
+                        "GET %s/encryption",
                         "POST %s/clones {'name': 'x'}",
                         "POST %s/snapshots {'name': 'x'}",
                         "POST %s/export {}",

@@ -23,7 +23,7 @@ import io.mirach.raft.LogPosition;
 import io.mirach.raft.Members;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.server.cluster.AttachmentTerms;
-import io.mirach.server.cluster.ChangedBlocks;
+import io.mirach.server.cluster.BlockQueries;
 import io.mirach.server.cluster.ClusterMap;
 import io.mirach.server.cluster.ClusterService;
 import io.mirach.server.cluster.GroupOrders;
@@ -104,7 +104,7 @@ class StuckGroupTest {
                                         terms,
                                         clock),
                                 new StoredBytesSurvey(connections::request, observations),
-                                new ChangedBlocks(routing),
+                                new BlockQueries(routing),
                                 verification,
                                 new Scrubs(
                                         verification::scrub,

@@ -1,0 +1,202 @@
+package io.mirach.ops.clients;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.mirach.protocol.Json;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** LUKS in the hypervisor, of both kinds in docs/encryption.md. */
+class LuksIT {
+    private static final Duration LIMIT = Duration.ofMinutes(1);
+    private static final String SECRET = "for the eyes of the guest alone;";
+    private static final String PLAIN = "this lies on a volume as it is..";
+    private static final String PASSPHRASE = "passphrase-of-the-test";
+    private static final int TEXT_BYTES = 4 << 20;
+
+    @TempDir Path folder;
+    private DevCluster cluster;
+
+    /** How QEMU opens a volume. */
+    private enum Kind {
+        LUKS("luks", "key-secret=key", "iter-time=10"),
+        QCOW2("qcow2", "encrypt.key-secret=key", "encrypt.format=luks,encrypt.iter-time=10");
+
+        final String driver;
+        final String key;
+        final String creation;
+
+        Kind(String driver, String key, String creation) {
+            this.driver = driver;
+            this.key = key;
+            this.creation = creation;
+        }
+    }
+
+    @Test
+    void allIsDoneToAVolumeWithoutItsKeyAndItsTextIsNowhere() throws IOException {
+        RealClient.require("qemu-img", "qemu-io", "nbdinfo", "grep");
+        Files.writeString(folder.resolve("key"), PASSPHRASE);
+        Files.writeString(folder.resolve("secret"), SECRET.repeat(TEXT_BYTES / SECRET.length()));
+        Files.writeString(folder.resolve("plain"), PLAIN.repeat(TEXT_BYTES / PLAIN.length()));
+        try (DevCluster started = DevCluster.start()) {
+            cluster = started;
+            Command.of("qemu-io", "-f", "raw", "-c", write("plain", "0 1M"), cluster.uri("demo"))
+                    .run(LIMIT);
+            assertThat(cluster.mirach("volume", "show", "demo"))
+                    .contains("encryption        no LUKS header");
+
+            fill(Kind.LUKS, "vault");
+            assertThat(cluster.mirach("volume", "show", "vault"))
+                    .contains(
+                            "encryption        LUKS1, aes-xts-plain64, UUID "
+                                    + uuid(Kind.LUKS, "vault"));
+            snapshotsClonesAndBackupsOpenWithTheSameKey();
+            fill(Kind.QCOW2, "thin");
+            JsonNode thin = json(cluster.mirach("volume", "show", "thin", "-o", "json"));
+            assertThat(thin.get("name").asText()).isEqualTo("thin");
+            assertThat(thin.at("/encryption/luks/inQcow2").asBoolean()).isTrue();
+            assertThat(thin.at("/encryption/luks/uuid").asText())
+                    .isEqualTo(uuid(Kind.QCOW2, "thin"));
+            discardsInQcow2GiveSpaceBack();
+
+            searchEverywhere();
+        }
+    }
+
+    private void fill(Kind kind, String volume) {
+        cluster.mirach("volume", "create", volume, "--size", "16MiB");
+        qemu(
+                "qemu-img",
+                "create",
+                "-f",
+                kind.driver,
+                "-o",
+                kind.key + "," + kind.creation,
+                cluster.uri(volume),
+                "8M");
+        // Large, small and unaligned writes take different ways to the disks.
+        io(
+                kind,
+                volume,
+                write("secret", "0 4M"),
+                write("secret", "8k 4k"),
+                write("secret", "512 512"));
+    }
+
+    private void snapshotsClonesAndBackupsOpenWithTheSameKey() throws IOException {
+        cluster.mirach("snapshot", "create", "vault@one");
+        io(Kind.LUKS, "vault", "write -P 1 0 64k");
+        cluster.mirach("volume", "clone", "vault@one", "clone");
+        String backup =
+                Files.createDirectory(folder.resolve("backups")).resolve("one.mbk").toString();
+        cluster.mirach("volume", "export", "vault@one", backup);
+        cluster.mirach("volume", "import", backup, "restored");
+        for (String export : List.of("vault@one", "clone", "restored")) {
+            Path read = folder.resolve(export + ".raw");
+            qemu(
+                    "qemu-img",
+                    "dd",
+                    "--image-opts",
+                    "bs=1M",
+                    "count=4",
+                    "if=" + options(Kind.LUKS, export),
+                    "of=" + read);
+            assertThat(read).hasSameBinaryContentAs(folder.resolve("secret"));
+        }
+        assertThat(cluster.mirach("volume", "show", "clone")).contains(uuid(Kind.LUKS, "vault"));
+
+        cluster.mirach("volume", "resize", "vault", "32MiB");
+        io(Kind.LUKS, "vault", "write -P 2 29M 64k", "read -P 2 29M 64k", "read -P 1 0 64k");
+    }
+
+    private void discardsInQcow2GiveSpaceBack() throws IOException {
+        long before = storedBytes("thin");
+        io(Kind.QCOW2, "thin", "discard 1M 3M");
+        assertThat(before - storedBytes("thin")).isEqualTo(3 << 20);
+    }
+
+    private long storedBytes(String volume) throws IOException {
+        return json(Command.of("nbdinfo", "--map", "--totals", "--json", cluster.uri(volume))
+                        .run(LIMIT))
+                .at("/0/size")
+                .asLong();
+    }
+
+    private void searchEverywhere() throws IOException {
+        Path dumps = Files.createDirectory(folder.resolve("dumps"));
+        String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
+        for (ProcessHandle process : cluster.processes()) {
+            Command.of(
+                            jcmd,
+                            "" + process.pid(),
+                            "GC.heap_dump",
+                            "-all",
+                            dumps.resolve(process.pid() + ".hprof").toString())
+                    .run(LIMIT);
+        }
+        // What is there is found.
+        assertThat(filesWith(List.of("vault"), dumps)).hasSize(4);
+        for (int node = 1; node <= 3; node++) {
+            assertThat(filesWith(List.of(PLAIN), cluster.dir().resolve("node-" + node)))
+                    .isNotEmpty();
+        }
+        for (Path place : List.of(cluster.dir(), dumps, folder.resolve("backups"))) {
+            assertThat(filesWith(List.of(SECRET, PASSPHRASE), place)).isEmpty();
+        }
+    }
+
+    private static List<String> filesWith(List<String> texts, Path place) {
+        Command.Result found =
+                Command.of("grep", "-rlaF", "-e", String.join("\n", texts), place.toString())
+                        .env("LC_ALL", "C")
+                        .start()
+                        .end(LIMIT);
+        assertThat(found.exitCode()).as(found.output()).isIn(0, 1);
+        return found.output().lines().toList();
+    }
+
+    private String uuid(Kind kind, String volume) throws IOException {
+        return json(qemu(
+                        "qemu-img", "info", "--output=json", "--image-opts", options(kind, volume)))
+                .findValue("uuid")
+                .asText();
+    }
+
+    private static JsonNode json(String text) throws IOException {
+        return Json.mapper().readTree(text);
+    }
+
+    private String write(String file, String range) {
+        return "write -s " + folder.resolve(file) + " " + range;
+    }
+
+    private String options(Kind kind, String export) {
+        return "driver=%s,%s,file.driver=nbd,file.server.type=unix,file.server.path=%s,file.export=%s"
+                .formatted(kind.driver, kind.key, cluster.dir().resolve("nbd.sock"), export);
+    }
+
+    private void io(Kind kind, String volume, String... commands) {
+        List<String> words =
+                new ArrayList<>(
+                        List.of("qemu-io", "-d", "unmap", "--image-opts", options(kind, volume)));
+        Stream.of(commands).forEach(command -> words.addAll(List.of("-c", command)));
+        assertThat(qemu(words.toArray(String[]::new))).doesNotContain("failed");
+    }
+
+    private String qemu(String... words) {
+        List<String> all = new ArrayList<>(List.of(words));
+        all.addAll(
+                words[0].equals("qemu-img") ? 2 : 1,
+                List.of("--object", "secret,id=key,file=" + folder.resolve("key")));
+        return Command.of(all).run(LIMIT);
+    }
+}

@@ -1,0 +1,143 @@
+package io.mirach.cli.volume;
+
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.mirach.admin.AdminCall;
+import io.mirach.admin.AdminClient;
+import io.mirach.admin.AttachmentView;
+import io.mirach.admin.EncryptionView;
+import io.mirach.admin.ExportView;
+import io.mirach.admin.Routes;
+import io.mirach.admin.VolumeView;
+import io.mirach.cli.ByteSize;
+import io.mirach.cli.ReadCommand;
+import io.mirach.cli.Wording;
+import io.mirach.protocol.MirachException;
+import java.io.PrintWriter;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** {@code mirach volume show}. */
+@Command(
+        name = "show",
+        description = "Show one volume.",
+        footer = {"", "Example:", "  mirach volume show vm1"})
+final class VolumeShowCommand extends ReadCommand<VolumeShowCommand.Shown> {
+    /**
+     * @param encryption empty if the volume cannot be read now, or the nodes are of an older
+     *     release
+     */
+    record Shown(@JsonUnwrapped VolumeView volume, Optional<EncryptionView> encryption) {}
+
+    @Parameters(paramLabel = "VOLUME", description = "Its name.")
+    String name;
+
+    @Override
+    protected AdminCall request() {
+        return AdminCall.get(Routes.path(Routes.VOLUME, VolumeCommands.checkedName(name)));
+    }
+
+    @Override
+    protected Shown fetch(AdminClient client) {
+        VolumeView volume = client.volume(VolumeCommands.checkedName(name));
+        try {
+            return new Shown(volume, Optional.of(client.encryption(name)));
+        } catch (MirachException unknown) {
+            // The rest is needed most while the cluster has trouble.
+            return new Shown(volume, Optional.empty());
+        }
+    }
+
+    private static String wording(EncryptionView.Luks luks) {
+        return "LUKS"
+                + luks.version()
+                + (luks.inQcow2() ? " in qcow2" : "")
+                + ", "
+                + luks.cipher()
+                        .map(
+                                cipher ->
+                                        cipher.contains("cipher_null")
+                                                ? cipher + " (PLAIN TEXT)"
+                                                : cipher)
+                        .orElse("cipher not known")
+                + luks.uuid().map(uuid -> ", UUID " + uuid).orElse("");
+    }
+
+    @Override
+    protected void print(Shown shown, PrintWriter out) {
+        VolumeView v = shown.volume();
+        out.println("name              " + v.name());
+        out.println("id                " + v.id());
+        out.println("state             " + v.state());
+        out.println(
+                "size              "
+                        + ByteSize.format(v.sizeBytes())
+                        + " ("
+                        + v.sizeBytes()
+                        + " bytes)"
+                        + v.resizingToBytes()
+                                .map(to -> ", becoming " + ByteSize.format(to))
+                                .orElse(""));
+        out.println(
+                "stored            "
+                        + (v.allocatedBytes().isPresent()
+                                ? VolumeCommands.stored(v) + ", on three nodes each"
+                                : "not known at the moment; see 'mirach status'"));
+        out.println(
+                "encryption        "
+                        + shown.encryption()
+                                .map(
+                                        found ->
+                                                found.luks()
+                                                        .map(VolumeShowCommand::wording)
+                                                        .orElse("no LUKS header"))
+                                .orElse("not known at the moment; see 'mirach status'"));
+        out.println("extent size       " + ByteSize.format(v.extentBytes()));
+        out.println("created           " + Wording.moment(v.createdAtMs()));
+        out.println("strict reads      " + (v.strictReads() ? "on" : "off"));
+        out.println("limits            " + Wording.of(v.limits()));
+        out.println("snapshots         " + v.snapshots());
+        v.parent()
+                .ifPresent(
+                        parent ->
+                                out.println(
+                                        "clone of          "
+                                                + parent
+                                                + (parent.flattening()
+                                                        ? ", being made independent"
+                                                        : "")));
+        out.println("schedule          " + SnapshotScheduleCommand.wording(v.schedule()));
+        out.println("project           " + v.labels().project());
+        if (!v.labels().tags().isEmpty()) {
+            out.println("tags              " + LabelOptions.wording(v.labels()));
+        }
+        out.println(
+                "placement groups  "
+                        + v.placementGroups().stream()
+                                .map(pg -> "pg" + pg)
+                                .collect(Collectors.joining(" ")));
+        for (ExportView e : v.exports()) {
+            out.println(
+                    "ordered at        gateway " + e.gateway() + " (" + Wording.of(e.mode()) + ")");
+        }
+        if (v.attachments().isEmpty()) {
+            out.println("attachment        none");
+        }
+        for (AttachmentView a : v.attachments()) {
+            out.println(
+                    "attachment        "
+                            + a.state()
+                            + " at gateway "
+                            + a.gateway()
+                            + " ("
+                            + Wording.of(a.mode())
+                            + ", epoch "
+                            + a.epoch()
+                            + ", since "
+                            + Wording.moment(a.grantedAtMs())
+                            + ")");
+            a.nbdUris().forEach(uri -> out.println("nbd               " + uri));
+        }
+    }
+}
