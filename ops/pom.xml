@@ -41,7 +41,7 @@
 
   <build>
     <plugins>
-      <!-- target/mirach is the distribution: bin, conf, docs, lib and systemd. The launcher of the checkout runs from it too. -->
+      <!-- target/mirach is the distribution: bin, conf, docs, lib, systemd and the SBOM. The launcher of the checkout runs from it too. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
@@ -57,6 +57,28 @@
               <includeScope>runtime</includeScope>
               <overWriteSnapshots>true</overWriteSnapshots>
               <useBaseVersion>true</useBaseVersion>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.cyclonedx</groupId>
+        <artifactId>cyclonedx-maven-plugin</artifactId>
+        <version>2.9.3</version>
+        <executions>
+          <execution>
+            <id>assemble-sbom</id>
+            <phase>package</phase>
+            <goals>
+              <goal>makeBom</goal>
+            </goals>
+            <configuration>
+              <projectType>application</projectType>
+              <outputDirectory>${mirach.home}</outputDirectory>
+              <outputName>sbom.cdx</outputName>
+              <outputFormat>json</outputFormat>
+              <includeProvidedScope>false</includeProvidedScope>
+              <skipAttach>true</skipAttach>
             </configuration>
           </execution>
         </executions>
@@ -107,6 +129,34 @@
         <artifactId>maven-antrun-plugin</artifactId>
         <version>3.1.0</version>
         <executions>
+          <execution>
+            <id>check-jars</id>
+            <phase>package</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <property name="sums" location="${project.build.directory}/jar-sums"/>
+                <delete dir="${sums}"/>
+                <checksum algorithm="SHA-256" pattern="{0}  {1}" todir="${sums}">
+                  <fileset dir="${mirach.home}/lib" includes="*.jar" excludes="mirach-*-${project.version}.jar"/>
+                </checksum>
+                <concat destfile="${project.build.directory}/jars.sha256" fixlastline="true">
+                  <sort>
+                    <fileset dir="${sums}"/>
+                  </sort>
+                </concat>
+                <fail message="The jars are not those of ops/jars.sha256. Compare it with ${project.build.directory}/jars.sha256; see CONTRIBUTING.md.">
+                  <condition>
+                    <not>
+                      <filesmatch file1="${project.basedir}/jars.sha256" file2="${project.build.directory}/jars.sha256" textfile="true"/>
+                    </not>
+                  </condition>
+                </fail>
+              </target>
+            </configuration>
+          </execution>
           <execution>
             <id>compile-checksum</id>
             <phase>package</phase>

@@ -119,8 +119,12 @@ public final class Pem {
 
     /** One on an elliptic curve. */
     public static PublicKey publicKey(String text) {
+        return publicKey(text, "EC");
+    }
+
+    public static PublicKey publicKey(String text, String algorithm) {
         try {
-            return KeyFactory.getInstance("EC")
+            return KeyFactory.getInstance(algorithm)
                     .generatePublic(new X509EncodedKeySpec(one("PUBLIC KEY", text)));
         } catch (GeneralSecurityException e) {
             throw new IllegalArgumentException("the public key is damaged", e);

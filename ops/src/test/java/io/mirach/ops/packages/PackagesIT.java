@@ -3,6 +3,8 @@ package io.mirach.ops.packages;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import io.mirach.protocol.Json;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -35,10 +37,13 @@ class PackagesIT {
 
     @BeforeAll
     static void makeAndUnpack() throws Exception {
-        for (String tool : List.of("dpkg-deb", "mvn", "bash")) {
+        for (String tool : List.of("dpkg-deb", "mvn", "bash", "openssl")) {
             assumeTrue(isOnPath(tool), "'" + tool + "' is not installed");
         }
-        run("./package", "--from", HOME.toString(), "--to", temp.toString());
+        String key = temp.resolve("release.key").toString();
+        run("openssl", "genpkey", "-algorithm", "ed25519", "-out", key);
+        run("openssl", "pkey", "-in", key, "-pubout", "-out", publicKey());
+        run("./package", "--from", HOME.toString(), "--to", temp.toString(), "--sign", key);
         for (Path file : filesBelow(temp)) {
             if (file.toString().endsWith(".deb")) {
                 String name = run("dpkg-deb", "--field", file.toString(), "Package").strip();
@@ -134,6 +139,46 @@ class PackagesIT {
         assertThat(PACKAGES.get("mirach-client").resolve("usr/share/man/man1").toFile().list())
                 .contains(
                         "mirach.1.gz", "mirach-volume.1.gz", "mirach-node.1.gz", "mirach-dev.1.gz");
+    }
+
+    @Test
+    void anInstallationOfEitherKindVerifiesItself() throws Exception {
+        Path unpacked = Files.createDirectory(temp.resolve("unpacked"));
+        run(
+                "sh",
+                "-c",
+                "cd \"$0\" && sha256sum --check SHA256SUMS && tar -xzf mirach-*.tar.gz -C unpacked --strip-components=1",
+                temp.toString());
+        for (Path home : List.of(opt(), unpacked)) {
+            assertThat(
+                            run(
+                                    home.resolve("bin/mirach").toString(),
+                                    "verify-install",
+                                    "--key",
+                                    publicKey()))
+                    .contains("the signature is good");
+        }
+    }
+
+    @Test
+    void theSbomHasEveryJarByItsChecksumAndLicence() throws IOException {
+        JsonNode sbom = Json.mapper().readTree(opt().resolve("sbom.cdx.json").toFile());
+        List<JsonNode> components = new ArrayList<>(List.of(sbom.at("/metadata/component")));
+        sbom.get("components").forEach(components::add);
+        assertThat(components).allSatisfy(each -> assertThat(each.path("licenses")).isNotEmpty());
+        assertThat(components.stream().map(each -> each.at("/hashes/0/content").asText()))
+                .containsExactlyInAnyOrderElementsOf(
+                        Files.readAllLines(opt().resolve("SHA256SUMS")).stream()
+                                .filter(line -> line.endsWith(".jar"))
+                                .map(line -> line.substring(0, line.indexOf(' ')))
+                                .toList());
+        assertThat(sbom.toString())
+                .contains("pkg:maven/org.rocksdb/rocksdbjni@")
+                .doesNotContain("jmh-core");
+    }
+
+    private static String publicKey() {
+        return temp.resolve("release.pub").toString();
     }
 
     private static Path opt() {

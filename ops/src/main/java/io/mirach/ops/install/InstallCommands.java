@@ -1,0 +1,17 @@
+package io.mirach.ops.install;
+
+import io.mirach.cli.CommandProvider;
+import java.util.List;
+
+/** Contributes {@code mirach verify-install}. */
+public final class InstallCommands implements CommandProvider {
+    @Override
+    public List<Object> commands() {
+        return List.of(new VerifyInstallCommand());
+    }
+
+    @Override
+    public int place() {
+        return 110;
+    }
+}

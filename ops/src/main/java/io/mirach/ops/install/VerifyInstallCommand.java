@@ -1,0 +1,68 @@
+package io.mirach.ops.install;
+
+import io.mirach.cli.ExitCode;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code mirach verify-install}. */
+@Command(
+        name = "verify-install",
+        description = {
+            "Compare the installed files with the checksums of their package.",
+            "Exits with 6 if one is changed, missing or foreign, or the signature is wrong. See docs/install.md."
+        },
+        footer = {
+            "",
+            "Examples:",
+            "  mirach verify-install",
+            "  mirach verify-install --key release.pub"
+        })
+final class VerifyInstallCommand implements Callable<Integer> {
+    @Spec CommandSpec spec;
+
+    @Option(
+            names = "--key",
+            paramLabel = "FILE",
+            description = "The public Ed25519 key, in PEM, of whoever signed the package.")
+    Optional<Path> key = Optional.empty();
+
+    @Option(
+            names = "--dir",
+            paramLabel = "FOLDER",
+            defaultValue = "${sys:mirach.home:-/opt/mirach}",
+            description = "The installation; default: that of this command.")
+    Path folder;
+
+    @Override
+    public Integer call() {
+        Optional<ReleaseKey> signer = key.map(ReleaseKey::read);
+        Installation installation = Installation.in(folder);
+        List<String> faults = new ArrayList<>();
+        signer.flatMap(installation::signatureFault).ifPresent(faults::add);
+        faults.addAll(installation.faults());
+
+        PrintWriter out = spec.commandLine().getOut();
+        // Whoever put a file there chose its name.
+        faults.forEach(fault -> out.println(fault.replaceAll("\\p{Cc}", "?")));
+        if (faults.isEmpty()) {
+            out.println(
+                    installation.fileCount()
+                            + " files in "
+                            + folder
+                            + " are as they were packed; "
+                            + (signer.isPresent()
+                                    ? "the signature is good"
+                                    : "no signature was checked (--key)"));
+        }
+        out.flush();
+        return (faults.isEmpty() ? ExitCode.OK : ExitCode.UNHEALTHY).number();
+    }
+}
