@@ -11,6 +11,7 @@ import io.mirach.model.ClusterLevel;
 import io.mirach.model.Gateway;
 import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotName;
+import io.mirach.model.StorageNode;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
@@ -66,6 +67,8 @@ final class ClusterClient implements MirachClient {
     private final AttachmentRenewals renewals;
     private final TrustFollower trust;
     private volatile boolean closed;
+    // Confined to the map thread.
+    private Map<String, StorageNode> lookedUp = Map.of();
 
     ClusterClient(MirachClientConfig config, EventLoops loops, boolean ownsLoops) {
         this.config = config;
@@ -107,6 +110,10 @@ final class ClusterClient implements MirachClient {
     }
 
     private void observe(ClusterImage image) {
+        if (!image.nodes().equals(lookedUp)) {
+            lookedUp = image.nodes();
+            connections.lookUpAhead(image);
+        }
         attached.forEach(life -> life.observe(image));
         snapshots.forEach(life -> life.observe(image));
     }

@@ -1,5 +1,7 @@
 package io.mirach.client.transport;
 
+import io.mirach.model.ClusterImage;
+import io.mirach.model.StorageNode;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
@@ -13,12 +15,16 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One connection per node, made when something is to be sent and made again when it broke.
  * Thread-safe; never blocks.
  */
 public final class NodeConnections implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(NodeConnections.class);
+
     // An address that cannot be reached is tried no more often than this, however many ask.
     private static final long RECONNECT_PAUSE_NANOS = Duration.ofMillis(50).toNanos();
 
@@ -68,6 +74,20 @@ public final class NodeConnections implements AutoCloseable {
             return CompletableFuture.failedFuture(e);
         }
         return connection.request(opcode, body, timeout);
+    }
+
+    /**
+     * Looks up the names of all nodes now. The first request to one may come with a failover, while
+     * the name server is away too.
+     */
+    public void lookUpAhead(ClusterImage image) {
+        for (StorageNode node : image.nodes().values()) {
+            try {
+                names.lookUpAhead(NodeAddress.parse(node.nativeAddress()));
+            } catch (MirachException toldByRequests) {
+                LOG.debug("node {} has no address", node.name(), toldByRequests);
+            }
+        }
     }
 
     public Credentials credentials() {

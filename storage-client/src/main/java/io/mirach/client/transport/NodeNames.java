@@ -49,6 +49,13 @@ final class NodeNames implements AutoCloseable {
         return last == null ? next : CompletableFuture.completedFuture(last);
     }
 
+    /** Only if it was never found. */
+    void lookUpAhead(NodeAddress node) {
+        if (!found.containsKey(node)) {
+            find(node);
+        }
+    }
+
     private CompletableFuture<InetSocketAddress> start(NodeAddress node) {
         CompletableFuture<InetSocketAddress> result = new CompletableFuture<>();
         try {

@@ -66,6 +66,17 @@ class NodeNamesTest {
     }
 
     @Test
+    void firstConnectionNeedsNoNameServerAfterALookAhead() throws Exception {
+        CompletableFuture<String> early = new CompletableFuture<>();
+        answers.put(NODE, early);
+        names.lookUpAhead(NODE);
+        await().until(() -> early.getNumberOfDependents() > 0);
+        answers.put(NODE, new CompletableFuture<>());
+        early.complete("127.0.0.1");
+        assertThat(find(NODE)).isEqualTo("127.0.0.1");
+    }
+
+    @Test
     void unknownNameIsAFailure() {
         answers.put(NODE, CompletableFuture.completedFuture(""));
         assertThat(names.find(NODE))

@@ -59,6 +59,12 @@ record ClusterLinks(
                 () -> Optional.of(clusterId));
     }
 
+    /** See {@link NodeConnections#lookUpAhead}. */
+    void lookUpAhead() {
+        connections.lookUpAhead(addresses.image());
+        leaseConnections.lookUpAhead(addresses.image());
+    }
+
     Optional<String> addressOfDataDir(UUID dataDir) {
         return addresses.image().nodeOfDataDir(dataDir).map(StorageNode::nativeAddress);
     }

@@ -193,7 +193,11 @@ public final class ClusterMember implements AutoCloseable {
 
     /** Tells the replicas where their peers are, now and whenever that may have changed. */
     private void followAddresses(NodeConfig config) {
-        Runnable reach = () -> hosted.reach(links.addresses().image());
+        Runnable reach =
+                () -> {
+                    hosted.reach(links.addresses().image());
+                    links.lookUpAhead();
+                };
         reach.run();
         new Neighbours(
                         config.endpoints(),

@@ -67,6 +67,13 @@ final class PeerNames extends AddressResolverGroup<InetSocketAddress> {
         }.asAddressResolver();
     }
 
+    /** A follower connects to nobody until an election, when the name server may be away. */
+    void lookUpAhead(String name) {
+        if (!found.containsKey(name)) {
+            addressOf(name);
+        }
+    }
+
     private CompletableFuture<InetAddress> addressOf(String name) {
         byte[] literal = NetUtil.createByteArrayFromIpAddressString(name);
         if (literal != null) {

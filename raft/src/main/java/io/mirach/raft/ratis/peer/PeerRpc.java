@@ -114,6 +114,7 @@ final class PeerRpc implements RaftServerRpc {
     /** A peer is there from now on. */
     void reach(UUID peer, HostPort address) {
         found.put(peer, address);
+        names.lookUpAhead(address.host());
         PeerLink link = links.get(peer);
         if (link != null) {
             link.address(address);

@@ -84,6 +84,16 @@ class PeerNamesTest {
     }
 
     @Test
+    void firstConnectionNeedsNoNameServerAfterALookAhead() throws Exception {
+        CompletableFuture<String> early = answer;
+        names.lookUpAhead("node-1");
+        await().until(() -> early.getNumberOfDependents() > 0);
+        answer = new CompletableFuture<>();
+        early.complete("127.0.0.1");
+        assertThat(address(resolve("node-1"))).isEqualTo("127.0.0.1");
+    }
+
+    @Test
     void peerThatMovedIsFoundSoon() throws Exception {
         answersNow("127.0.0.1");
         assertThat(address(resolve("node-1"))).isEqualTo("127.0.0.1");
