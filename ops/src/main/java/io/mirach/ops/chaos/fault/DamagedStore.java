@@ -44,11 +44,13 @@ final class DamagedStore {
     private final ClusterNode victim;
     // Groups of which the victim was seen to know that its replica is not intact, or was not.
     private final Set<Integer> noticed = new TreeSet<>();
+    private final Set<String> lostBefore;
 
     DamagedStore(Fault.Scene scene, ClusterNode victim) {
         this.scene = scene;
         this.cluster = scene.cluster();
         this.victim = victim;
+        this.lostBefore = victim.lostReplicas();
     }
 
     /** Does the damage, has clients read what is damaged, and waits until all is well again. */
@@ -106,8 +108,20 @@ final class DamagedStore {
 
     private void look(List<PgView> groups) {
         groups.stream()
-                .filter(group -> member(group).filter(DamagedStore::isOrWasDamaged).isPresent())
+                .filter(
+                        group ->
+                                member(group).filter(DamagedStore::isOrWasDamaged).isPresent()
+                                        || wasQuarantined(group))
                 .forEach(group -> noticed.add(group.id()));
+    }
+
+    /** A small replica may be rebuilt between two looks at its group. */
+    private boolean wasQuarantined(PgView group) {
+        return victim.lostReplicas().stream()
+                .anyMatch(
+                        name ->
+                                name.startsWith(group.raftGroupId().toString())
+                                        && !lostBefore.contains(name));
     }
 
     private static boolean isOrWasDamaged(PgView.Member member) {
