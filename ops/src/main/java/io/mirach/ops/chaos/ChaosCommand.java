@@ -107,6 +107,12 @@ final class ChaosCommand implements Callable<Integer> {
                             + " are kept only when the run fails.")
     Optional<Path> keep = Optional.empty();
 
+    @Option(
+            names = "--closed",
+            description =
+                    "A closed cluster: keys, TLS and audit log; LUKS under what guests mount.")
+    boolean closed;
+
     @Option(names = "--list", description = "List workloads and faults, and end.")
     boolean list;
 
@@ -159,6 +165,7 @@ final class ChaosCommand implements Callable<Integer> {
                 strikes,
                 nodes,
                 3,
+                closed,
                 workload,
                 chosen,
                 launcher(),
@@ -207,7 +214,8 @@ final class ChaosCommand implements Callable<Integer> {
                 + " --faults "
                 + faults
                 + " --nodes "
-                + nodes;
+                + nodes
+                + (closed ? " --closed" : "");
     }
 
     private void print(ChaosReport report, ChaosSettings settings, PrintWriter out) {

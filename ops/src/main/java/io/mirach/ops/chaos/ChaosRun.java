@@ -152,7 +152,11 @@ final class ChaosRun {
             }
         }
         skipped.forEach((name, why) -> tell("skipped " + name + ": " + why));
-        started.start();
+        if (settings.closed()) {
+            started.startClosed();
+        } else {
+            started.start();
+        }
         tell("the cluster serves");
         try (Workload workload = Workloads.create(settings.workload(), started, history, random)) {
             workload.start();
@@ -166,6 +170,9 @@ final class ChaosRun {
                 String done = workload.conclude();
                 if (!done.isEmpty()) {
                     tell(done);
+                }
+                if (started.isClosed()) {
+                    tell("one audit log of " + started.awaitOneAuditLog().number() + " records");
                 }
                 violations = new ArrayList<>(started.compareReplicas());
                 violations.addAll(footprints(started, workload));

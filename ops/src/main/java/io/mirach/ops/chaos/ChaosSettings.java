@@ -14,6 +14,7 @@ import java.util.List;
  * @param strikes and until each fault struck at least so often
  * @param nodes storage nodes, 3 or more
  * @param placementGroups in which the blocks lie
+ * @param closed see {@link Cluster#startClosed}
  * @param workload see {@link Workloads}
  * @param faults that strike in turn; none is a run without faults
  * @param launcher {@code bin/mirach}
@@ -25,6 +26,7 @@ record ChaosSettings(
         int strikes,
         int nodes,
         int placementGroups,
+        boolean closed,
         String workload,
         List<Fault> faults,
         Path launcher,

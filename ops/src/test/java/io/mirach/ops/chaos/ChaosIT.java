@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 import io.mirach.cli.CliClock;
 import io.mirach.ops.chaos.fault.Fault;
 import io.mirach.ops.chaos.fault.Faults;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -32,7 +33,7 @@ class ChaosIT {
 
     @Test
     void registersAreLinearizableWhateverBefallsTheirLeaders() throws Exception {
-        ChaosReport report = runRegisters(FAULTS);
+        ChaosReport report = runRegisters(FAULTS, true);
         assertThat(report.strikes().keySet())
                 .as("every fault struck, except where the machine does not allow it")
                 .isEqualTo(
@@ -44,7 +45,7 @@ class ChaosIT {
 
     @Test
     void whatIsAcknowledgedOutlivesFailingForgettingAndDamagedDisks() throws Exception {
-        ChaosReport report = runRegisters(DISKS);
+        ChaosReport report = runRegisters(DISKS, false);
         assumeThat(report.skipped()).as("no C compiler, or no FUSE").isEmpty();
         assertThat(report.strikes()).hasSize(4);
         assertThat(report.strikes().values())
@@ -55,7 +56,7 @@ class ChaosIT {
     void aDatabaseInAGuestOutlivesItsCrashesAndThoseOfGatewayAndLeader() throws Exception {
         Optional<String> unavailable = Workloads.unavailable(SQLITE);
         assumeThat(unavailable).as("no sqlite3, or no way to mount").isEmpty();
-        ChaosReport report = run(SQLITE, "kill-gateway,kill-leader");
+        ChaosReport report = run(SQLITE, "kill-gateway,kill-leader", true);
         assertThat(report.strikes()).hasSize(2);
         // A read is the check after a crash.
         assertThat(report.answeredReads()).isGreaterThan(2);
@@ -66,21 +67,23 @@ class ChaosIT {
     void fioReadsWhatItWroteWhileOneNodeAndAllAreKilled() throws Exception {
         Optional<String> unavailable = Workloads.unavailable(FIO);
         assumeThat(unavailable).as("no fio with an NBD engine").isEmpty();
-        assertThat(run(FIO, "kill-leader,kill-all").strikes()).hasSize(2);
+        assertThat(run(FIO, "kill-leader,kill-all", false).strikes()).hasSize(2);
     }
 
-    private ChaosReport runRegisters(String names) throws Exception {
-        ChaosReport report = run(Workloads.REGISTERS, names);
+    private ChaosReport runRegisters(String names, boolean closed) throws Exception {
+        ChaosReport report = run(Workloads.REGISTERS, names, closed);
         // Every block was written and read after each fault, so an idle run cannot pass.
         assertThat(report.acknowledgedWrites()).isGreaterThan(50);
         assertThat(report.answeredReads()).isGreaterThan(50);
         return report;
     }
 
-    private ChaosReport run(String workload, String names) throws Exception {
+    private ChaosReport run(String workload, String names, boolean closed) throws Exception {
         // Not a temporary folder: it tells why when this fails.
         Path folder =
-                Path.of("target", "chaos-it", seed + "-" + names.split(",")[0]).toAbsolutePath();
+                Files.createTempDirectory(
+                                Files.createDirectories(Path.of("target", "chaos-it")), seed + "-")
+                        .toAbsolutePath();
         System.out.println(
                 "ChaosIT seed "
                         + seed
@@ -96,6 +99,7 @@ class ChaosIT {
                         1,
                         3,
                         3,
+                        closed,
                         workload,
                         faults,
                         Path.of(System.getProperty("mirach.home"), "bin", "mirach"),

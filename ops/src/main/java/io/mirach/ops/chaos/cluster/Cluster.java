@@ -10,17 +10,24 @@ import io.mirach.admin.StatusView;
 import io.mirach.admin.VerificationOrder;
 import io.mirach.admin.VerificationView;
 import io.mirach.admin.VerificationView.Verdict;
+import io.mirach.admin.access.AccessClient;
 import io.mirach.cli.CliClock;
 import io.mirach.model.Volume;
+import io.mirach.model.trust.AuditHead;
 import io.mirach.ops.chaos.history.Violation;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
+import io.mirach.tls.Credentials;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -46,8 +53,11 @@ public final class Cluster implements AutoCloseable {
     // Closed by any thread.
     private final List<Gateway> gateways = new CopyOnWriteArrayList<>();
     private final List<MountedVolume> mounts = new CopyOnWriteArrayList<>();
-    private final AdminClient admin;
     private final CliClock clock;
+    private final Map<String, Credentials> joined = new HashMap<>();
+    // Of a closed cluster, once it is formed.
+    private volatile Optional<Credentials> administrator = Optional.empty();
+    private volatile AdminClient admin;
 
     public Cluster(
             Network network,
@@ -62,11 +72,15 @@ public final class Cluster implements AutoCloseable {
         for (int number = 1; number <= nodeCount; number++) {
             nodes.add(new ClusterNode(number, network, equipment));
         }
-        this.admin =
-                new AdminClient(
-                        endpoints().stream().map(HttpEndpoint::parse).toList(),
-                        ADMIN_READ_LIMIT,
-                        AdminClient.CHANGE_TIMEOUT);
+        this.admin = clientOf(endpoints());
+    }
+
+    private AdminClient clientOf(List<String> endpoints) {
+        return new AdminClient(
+                endpoints.stream().map(HttpEndpoint::parse).toList(),
+                administrator.orElse(Credentials.NONE),
+                ADMIN_READ_LIMIT,
+                AdminClient.CHANGE_TIMEOUT);
     }
 
     public Network network() {
@@ -93,7 +107,28 @@ public final class Cluster implements AutoCloseable {
     public Gateway newGateway() {
         Gateway gateway = new Gateway(equipment.launcher(), equipment.folder(), endpoints());
         gateways.add(gateway);
+        if (isClosed()) {
+            Admission.joinGateway(admin, Gateway.NAME, gateway.stateDir());
+        }
         return gateway;
+    }
+
+    /** For a client in this process that stands for the gateway of that name. */
+    public Credentials credentialsOf(String gateway) {
+        if (!isClosed()) {
+            return Credentials.NONE;
+        }
+        return joined.computeIfAbsent(
+                gateway,
+                name ->
+                        Credentials.ofMachine(
+                                Admission.joinGateway(
+                                        admin, name, equipment.folder().resolve(name + "-state"))));
+    }
+
+    /** Whether it was {@link #startClosed started closed}. */
+    public boolean isClosed() {
+        return administrator.isPresent();
     }
 
     /** What a gateway exports, to be mounted; it ends with the cluster. */
@@ -109,7 +144,11 @@ public final class Cluster implements AutoCloseable {
     public MountedVolume newMount(Gateway gateway, String export, Path folder) {
         MountedVolume mount =
                 new MountedVolume(
-                        folder, gateway.uri(export).socket().orElseThrow(), export, clock);
+                        folder,
+                        gateway.uri(export).socket().orElseThrow(),
+                        export,
+                        isClosed(),
+                        clock);
         mounts.add(mount);
         return mount;
     }
@@ -119,7 +158,7 @@ public final class Cluster implements AutoCloseable {
         return IntStream.rangeClosed(1, nodes.size()).mapToObj(network::httpAddress).toList();
     }
 
-    /** Starts the nodes, forms a cluster of them, and waits until it serves. */
+    /** Starts the nodes, forms an open cluster of them, and waits until it serves. */
     public void start() throws InterruptedException {
         nodes.forEach(ClusterNode::start);
         for (ClusterNode node : nodes) {
@@ -129,12 +168,39 @@ public final class Cluster implements AutoCloseable {
         awaitServing();
     }
 
+    /** The same with keys, TLS and an audit log. Guests keep LUKS on what they mount. */
+    public void startClosed() throws InterruptedException {
+        nodes.forEach(ClusterNode::addStateDir);
+        nodes.forEach(ClusterNode::start);
+        for (ClusterNode node : nodes) {
+            await(node.name() + " to answer", () -> !node.adminSocket().node().initialised());
+        }
+        administrator = Optional.of(Admission.found(nodes, placementGroups));
+        admin = clientOf(endpoints());
+        awaitServing();
+    }
+
+    /**
+     * Waits until the members of the meta group have one and the same audit log; returns its end.
+     */
+    public AuditHead awaitOneAuditLog() throws InterruptedException {
+        // An administrator is no auditor.
+        AccessClient root = new AccessClient(nodes.get(0).adminSocket());
+        Set<Optional<AuditHead>> heads = new HashSet<>();
+        await(
+                "the audit logs to agree",
+                () -> {
+                    heads.clear();
+                    heads.addAll(root.auditHeads().heads().values());
+                    return heads.size() == 1 && !heads.contains(Optional.<AuditHead>empty());
+                },
+                heads::toString);
+        return heads.iterator().next().orElseThrow();
+    }
+
     /** Asks one node only. */
     public AdminClient adminOf(ClusterNode node) {
-        return new AdminClient(
-                List.of(HttpEndpoint.parse(network.httpAddress(node.number()))),
-                ADMIN_READ_LIMIT,
-                AdminClient.CHANGE_TIMEOUT);
+        return clientOf(List.of(network.httpAddress(node.number())));
     }
 
     public void awaitAnswer(ClusterNode node) throws InterruptedException {

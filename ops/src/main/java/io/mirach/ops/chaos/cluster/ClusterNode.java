@@ -1,10 +1,12 @@
 package io.mirach.ops.chaos.cluster;
 
+import io.mirach.admin.AdminClient;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -33,6 +35,7 @@ public final class ClusterNode {
     private final int number;
     private final Path log;
     private final Path folder;
+    private final Path config;
     private final List<String> command;
     private final Equipment equipment;
     private final Optional<SmallDisk> smallDisk;
@@ -54,7 +57,7 @@ public final class ClusterNode {
         this.smallDisk = equipment.smallDisk("disk-" + number);
         this.powerLossDisk = equipment.powerLossDisk(dataDir());
         this.log = folder.resolve(name() + ".log");
-        Path config = folder.resolve(name() + ".yaml");
+        this.config = folder.resolve(name() + ".yaml");
         this.command = new ArrayList<>(network.commandPrefix(number));
         this.command.addAll(
                 List.of(
@@ -103,6 +106,24 @@ public final class ClusterNode {
 
     public Path dataDir() {
         return smallDisk.map(SmallDisk::mountPoint).orElse(folder).resolve(name());
+    }
+
+    private Path stateDir() {
+        return folder.resolve(name() + "-state");
+    }
+
+    /** Before its first start: it is to be part of a closed cluster. */
+    void addStateDir() {
+        try {
+            Files.writeString(config, "state-dir: " + stateDir() + "\n", StandardOpenOption.APPEND);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** As root on its machine; only if it has a state-dir. */
+    AdminClient adminSocket() {
+        return AdminClient.ofSocket(stateDir().resolve("admin.sock"));
     }
 
     /** On which its data dir lies, if {@link SmallDisk} is possible. */

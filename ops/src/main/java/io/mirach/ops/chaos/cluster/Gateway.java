@@ -17,12 +17,14 @@ import java.util.Optional;
  * one thread, except {@link #uri} and {@link #close}.
  */
 public final class Gateway implements AutoCloseable {
-    private static final String NAME = "gateway";
+    static final String NAME = "chaos-gateway";
+    private static final String FILES = "gateway";
 
     private final Path launcher;
     private final Path config;
     private final Path log;
     private final Path socket;
+    private final Path stateDir;
     private volatile Optional<Process> process = Optional.empty();
     // Guarded by this.
     private boolean closed;
@@ -33,23 +35,28 @@ public final class Gateway implements AutoCloseable {
      */
     Gateway(Path launcher, Path folder, List<String> endpoints) {
         this.launcher = launcher;
-        this.config = folder.resolve(NAME + ".yaml");
-        this.log = folder.resolve(NAME + ".log");
+        this.config = folder.resolve(FILES + ".yaml");
+        this.log = folder.resolve(FILES + ".log");
+        this.stateDir = folder.resolve(FILES);
         this.socket = folder.resolve("nbd.sock");
         try {
             Files.writeString(
                     config,
                     """
-                    name: chaos-gateway
+                    name: %s
                     endpoints: [%s]
                     listen: ["unix://%s"]
                     state-dir: %s
                     auto-attach: true
                     """
-                            .formatted(String.join(", ", endpoints), socket, folder.resolve(NAME)));
+                            .formatted(NAME, String.join(", ", endpoints), socket, stateDir));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    Path stateDir() {
+        return stateDir;
     }
 
     /** Where an export of that name is. */

@@ -1,6 +1,7 @@
 package io.mirach.ops.chaos.cluster;
 
 import io.mirach.cli.CliClock;
+import io.mirach.model.NbdUri;
 import io.mirach.ops.chaos.history.PromiseBrokenException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -22,9 +23,11 @@ public final class MountedVolume implements AutoCloseable {
     private static final Duration CONNECT_LIMIT = Duration.ofMinutes(3);
     private static final Duration LOOK_INTERVAL = Duration.ofMillis(20);
     private static final int FSCK_UNCORRECTED = 4;
+    private static final String SECRET = "secret,id=key,data=chaos";
 
     private final Path socket;
     private final String export;
+    private final boolean encrypted;
     private final Path image;
     private final Path mountPoint;
     private final Path pidFile;
@@ -40,8 +43,10 @@ public final class MountedVolume implements AutoCloseable {
      * @param folder where it is mounted, as {@code guest}
      * @param socket of the gateway
      * @param export in which it lies
+     * @param encrypted whether QEMU keeps LUKS on it
      */
-    MountedVolume(Path folder, Path socket, String export, CliClock clock) {
+    MountedVolume(Path folder, Path socket, String export, boolean encrypted, CliClock clock) {
+        this.encrypted = encrypted;
         this.clock = clock;
         this.socket = socket;
         this.export = export;
@@ -70,9 +75,27 @@ public final class MountedVolume implements AutoCloseable {
 
     /** Makes an empty file system. */
     public synchronized void format() throws InterruptedException {
+        if (encrypted) {
+            writeLuksHeader();
+        }
         connect();
         Shell.run("mkfs.ext4", "-q", "-F", "-m", "0", loopDevice.orElseThrow());
         end();
+    }
+
+    /** The data take whatever lies behind it. */
+    private void writeLuksHeader() {
+        Shell.run(
+                "qemu-img",
+                "create",
+                "--object",
+                SECRET,
+                "-f",
+                "luks",
+                "-o",
+                "key-secret=key,iter-time=10",
+                NbdUri.ofUnixSocket(socket, export),
+                "1M");
     }
 
     /**
@@ -160,9 +183,14 @@ public final class MountedVolume implements AutoCloseable {
     private Process startDaemon() throws IOException {
         return new ProcessBuilder(
                         DAEMON,
+                        "--object",
+                        SECRET,
                         "--blockdev",
-                        "driver=nbd,node-name=disk,server.type=unix,server.path=%s,export=%s,reconnect-delay=%d"
+                        "driver=nbd,node-name=volume,server.type=unix,server.path=%s,export=%s,reconnect-delay=%d"
                                 .formatted(socket, export, RECONNECT_SECONDS),
+                        "--blockdev",
+                        "node-name=disk,file=volume,driver="
+                                + (encrypted ? "luks,key-secret=key" : "raw"),
                         "--export",
                         "type=fuse,id=file,node-name=disk,mountpoint=%s,writable=on"
                                 .formatted(image),

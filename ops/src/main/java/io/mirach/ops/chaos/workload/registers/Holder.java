@@ -8,6 +8,7 @@ import io.mirach.client.transport.TransportConfig;
 import io.mirach.model.Epoch;
 import io.mirach.model.Volume;
 import io.mirach.ops.chaos.history.History;
+import io.mirach.tls.Credentials;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Random;
@@ -41,6 +42,7 @@ final class Holder implements AutoCloseable {
             MirachClient client,
             AttachedVolume attached,
             EventLoops loops,
+            Credentials credentials,
             History history,
             Pace pace,
             Random random) {
@@ -51,7 +53,10 @@ final class Holder implements AutoCloseable {
         this.session = new SessionClient(name + "-session", attached, history);
         this.connections =
                 new NodeConnections(
-                        loops, PATIENT, name, () -> Optional.of(client.image().clusterId()));
+                        loops,
+                        PATIENT.with(credentials),
+                        name,
+                        () -> Optional.of(client.image().clusterId()));
         this.direct =
                 new DirectClient(
                         name + "-direct",

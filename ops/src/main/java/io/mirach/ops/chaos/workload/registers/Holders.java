@@ -10,6 +10,7 @@ import io.mirach.client.transport.EventLoops;
 import io.mirach.model.Attachment;
 import io.mirach.ops.chaos.cluster.Cluster;
 import io.mirach.ops.chaos.history.History;
+import io.mirach.tls.Credentials;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -175,8 +176,10 @@ public final class Holders implements AutoCloseable {
     }
 
     private Holder attach(String gateway, AttachOptions options) throws InterruptedException {
+        Credentials credentials = cluster.credentialsOf(gateway);
         MirachClientConfig config =
-                MirachClientConfig.of(cluster.endpoints(), gateway, "chaos", SECRET);
+                MirachClientConfig.of(cluster.endpoints(), gateway, "chaos", SECRET)
+                        .with(credentials);
         MirachClient client =
                 Awaiting.result(MirachClients.connect(config, loops), "a client to connect");
         try {
@@ -188,6 +191,7 @@ public final class Holders implements AutoCloseable {
                     client,
                     attached,
                     loops,
+                    credentials,
                     history,
                     pace,
                     random);

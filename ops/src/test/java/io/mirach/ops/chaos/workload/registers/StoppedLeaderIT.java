@@ -18,6 +18,7 @@ import io.mirach.ops.chaos.cluster.Network;
 import io.mirach.ops.chaos.history.History;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.tls.Credentials;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -76,6 +77,7 @@ class StoppedLeaderIT {
                 client.attach("registers", Attachment.Mode.READ_WRITE)
                         .get(LIMIT_SECONDS, TimeUnit.SECONDS),
                 loops,
+                Credentials.NONE,
                 history,
                 pace,
                 random);
