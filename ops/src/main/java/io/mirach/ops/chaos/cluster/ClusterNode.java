@@ -4,6 +4,7 @@ import io.mirach.admin.AdminClient;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -16,6 +17,8 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** A storage node as a process of its own. Confined to one thread, except {@link #destroy}. */
@@ -28,6 +31,8 @@ public final class ClusterNode {
     private static final int SMALL_DISK_MIB = 512;
 
     private static final int END_LIMIT_SECONDS = 30;
+    private static final Pattern QUARANTINED =
+            Pattern.compile("/raft/(?:lost|replaced)-([0-9a-f-]{36}-[0-9T.]+Z)");
     // Nodes are young when they are killed, and several share a core: the quick compiler is enough.
     private static final String JAVA_OPTIONS =
             "-XX:TieredStopAtLevel=1 -Xms" + MAX_HEAP_MIB + "m -Xmx" + MAX_HEAP_MIB + "m";
@@ -303,21 +308,24 @@ public final class ClusterNode {
         return folder.resolve(name() + ".clock");
     }
 
-    /** What it set aside so far, as {@code GROUP-TIME}, whether it was made anew since or not. */
+    /**
+     * What it has quarantined so far, as {@code GROUP-TIME}. A folder is deleted once its replica
+     * is rebuilt, so the log is read too.
+     */
     public Set<String> lostReplicas() {
-        Set<String> found = new TreeSet<>();
         Path raft = LogSegment.raftFolder(this);
-        if (!Files.isDirectory(raft)) {
-            return found;
-        }
-        try (Stream<Path> files = Files.list(raft)) {
-            files.map(file -> file.getFileName().toString())
-                    .filter(name -> name.startsWith("lost-") || name.startsWith("replaced-"))
-                    .forEach(name -> found.add(name.substring(name.indexOf('-') + 1)));
+        try (Stream<Path> files = Files.isDirectory(raft) ? Files.list(raft) : Stream.empty();
+                Stream<String> lines =
+                        Files.exists(log)
+                                ? Files.lines(log, StandardCharsets.ISO_8859_1)
+                                : Stream.empty()) {
+            return Stream.concat(files.map(Path::toString), lines)
+                    .flatMap(text -> QUARANTINED.matcher(text).results())
+                    .map(found -> found.group(1))
+                    .collect(Collectors.toCollection(TreeSet::new));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return found;
     }
 
     public long pid() {
