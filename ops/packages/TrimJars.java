@@ -52,8 +52,9 @@ final class TrimJars {
             List<? extends ZipEntry> all = Collections.list(jar.entries());
             List<? extends ZipEntry> kept =
                     all.stream().filter(e -> isKept(e.getName(), architecture)).toList();
-            boolean namesFaultTests = source.getFileName().toString().startsWith("mirach-ops-");
-            if (kept.size() == all.size() && !namesFaultTests) {
+            // Ours name fault tests as services, and have file modes by the builder's umask.
+            boolean own = source.getFileName().toString().startsWith("mirach-");
+            if (kept.size() == all.size() && !own) {
                 Files.copy(source, target);
                 return;
             }

@@ -49,12 +49,12 @@ final class TrimSbom {
                         + ".jar");
     }
 
-    /** A jar that was trimmed has the whole one as its ancestor. Returns its name in the SBOM. */
+    /** Another's jar that was trimmed has the whole one as its ancestor. Returns its reference. */
     private static String rehash(Path lib, ObjectNode component)
             throws IOException, NoSuchAlgorithmException {
         byte[] bytes = Files.readAllBytes(jar(lib, component));
         String digest = HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes));
-        if (component.has("hashes")
+        if (!component.get("group").asText().equals("io.mirach")
                 && !component.get("hashes").findValuesAsText("content").contains(digest)) {
             ObjectNode whole = component.deepCopy();
             whole.retain("type", "group", "name", "version", "purl", "hashes");
