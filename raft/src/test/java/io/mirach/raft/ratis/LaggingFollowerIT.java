@@ -44,22 +44,22 @@ class LaggingFollowerIT {
         return config(config, RETENTION_BYTES);
     }
 
+    /** With the usual election timeouts: what is pinned here is pinned at one leader. */
     private static RaftHostConfig config(RaftHostConfig config, long retentionBytes) {
-        RaftHostConfig quick = TestCluster.quick(config);
         return new RaftHostConfig(
-                quick.peerId(),
-                quick.storageDir(),
-                quick.address(),
-                quick.electionTimeoutMin(),
-                quick.electionTimeoutMax(),
-                quick.readLease(),
-                quick.readLeaseInterval(),
-                quick.maxEntryBytes(),
-                quick.maxEntriesInFlight(),
-                quick.maxQueuedBytes(),
+                config.peerId(),
+                config.storageDir(),
+                config.address(),
+                config.electionTimeoutMin(),
+                config.electionTimeoutMax(),
+                config.readLease(),
+                config.readLeaseInterval(),
+                config.maxEntryBytes(),
+                config.maxEntriesInFlight(),
+                config.maxQueuedBytes(),
                 CHECKPOINT_BYTES,
                 retentionBytes,
-                quick.connections());
+                config.connections());
     }
 
     private static void write(ReplicatedLog<Receipt> log, long bytes) {
