@@ -1,13 +1,11 @@
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.mirach.model.trust.Sha256;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HashSet;
-import java.util.HexFormat;
 import java.util.Set;
 
 /**
@@ -18,7 +16,7 @@ final class TrimSbom {
     /**
      * @param args the distribution's SBOM, and the package's folder
      */
-    public static void main(String[] args) throws IOException, NoSuchAlgorithmException {
+    public static void main(String[] args) throws IOException {
         ObjectMapper json = new ObjectMapper();
         ObjectNode sbom = (ObjectNode) json.readTree(Path.of(args[0]).toFile());
         Path lib = Path.of(args[1], "lib");
@@ -50,10 +48,8 @@ final class TrimSbom {
     }
 
     /** Another's jar that was trimmed has the whole one as its ancestor. Returns its reference. */
-    private static String rehash(Path lib, ObjectNode component)
-            throws IOException, NoSuchAlgorithmException {
-        byte[] bytes = Files.readAllBytes(jar(lib, component));
-        String digest = HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes));
+    private static String rehash(Path lib, ObjectNode component) throws IOException {
+        String digest = Sha256.of(Files.readAllBytes(jar(lib, component)));
         if (!component.get("group").asText().equals("io.mirach")
                 && !component.get("hashes").findValuesAsText("content").contains(digest)) {
             ObjectNode whole = component.deepCopy();

@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Sends a node's heartbeats. In a large cluster, one without news goes as a {@link Repeat}: reading
- * them is the largest part of what a meta leader does at rest. Thread-safe.
+ * them is a large part of what a meta leader does at rest. Thread-safe.
  */
 public final class HeartbeatSender {
     // Then the leader learns again how full the data dirs are.

@@ -108,7 +108,7 @@ public final class Cluster implements AutoCloseable {
         Gateway gateway = new Gateway(equipment.launcher(), equipment.folder(), endpoints());
         gateways.add(gateway);
         if (isClosed()) {
-            Admission.joinGateway(admin, Gateway.NAME, gateway.stateDir());
+            Joining.joinGateway(admin, Gateway.NAME, gateway.stateDir());
         }
         return gateway;
     }
@@ -122,7 +122,7 @@ public final class Cluster implements AutoCloseable {
                 gateway,
                 name ->
                         Credentials.ofMachine(
-                                Admission.joinGateway(
+                                Joining.joinGateway(
                                         admin, name, equipment.folder().resolve(name + "-state"))));
     }
 
@@ -175,7 +175,7 @@ public final class Cluster implements AutoCloseable {
         for (ClusterNode node : nodes) {
             await(node.name() + " to answer", () -> !node.adminSocket().node().initialised());
         }
-        administrator = Optional.of(Admission.found(nodes, placementGroups));
+        administrator = Optional.of(Joining.found(nodes, placementGroups));
         admin = clientOf(endpoints());
         awaitServing();
     }

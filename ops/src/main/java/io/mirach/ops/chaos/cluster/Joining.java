@@ -21,11 +21,11 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /** Lets nodes, an administrator and gateways into a closed cluster, as the manual's commands do. */
-final class Admission {
+final class Joining {
     // Longer than the furthest jump of a clock.
     private static final Duration TOKEN_LIFE = Duration.ofDays(3650);
 
-    private Admission() {}
+    private Joining() {}
 
     /** Forms a cluster of nodes that answer; returns the administrator's credentials. */
     static Credentials found(List<ClusterNode> nodes, int placementGroups) {
