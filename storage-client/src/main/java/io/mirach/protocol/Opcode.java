@@ -65,9 +65,7 @@ public enum Opcode {
     /** Whether a caller may use the blocks of a volume; to a member of the meta group. */
     MAY_USE(65, Permission.REPLICATE),
     /** As READ, but the head needs no epoch: for a look at what a volume begins with. */
-    PEEK(66, Permission.REPLICATE),
-    /** A heartbeat that would say what the last one said. */
-    REPEAT_HEARTBEAT(67, Permission.REPLICATE);
+    PEEK(66, Permission.REPLICATE);
 
     private final int number;
     private final Permission permission;

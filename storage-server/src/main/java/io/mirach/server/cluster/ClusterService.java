@@ -106,10 +106,6 @@ public final class ClusterService {
         handlers.put(
                 Opcode.HEARTBEAT,
                 RequestHandler.ofJson(NodeHeartbeat.class, (caller, beat) -> heartbeat(beat)));
-        handlers.put(
-                Opcode.REPEAT_HEARTBEAT,
-                RequestHandler.ofJson(
-                        HeartbeatSender.Repeat.class, (caller, repeat) -> repeat(repeat)));
         handlers.put(Opcode.META_CHANGE, RequestHandler.ofJson(JsonNode.class, this::change));
         return handlers;
     }
@@ -329,19 +325,6 @@ public final class ClusterService {
                 .apply(new NodeCommand.AddGateway(gateway))
                 .thenApply(MetaReply::orThrow)
                 .thenApply(reply -> null);
-    }
-
-    private CompletableFuture<HeartbeatReply> repeat(HeartbeatSender.Repeat repeat) {
-        requireLeader();
-        return heartbeat(
-                observations
-                        .of(repeat.node())
-                        .filter(last -> last.stamp().equals(Optional.of(repeat.stamp())))
-                        .orElseThrow(
-                                () ->
-                                        new MirachException(
-                                                ErrorCode.CONFLICT,
-                                                "this leader has not had that heartbeat")));
     }
 
     private CompletableFuture<HeartbeatReply> heartbeat(NodeHeartbeat heartbeat) {

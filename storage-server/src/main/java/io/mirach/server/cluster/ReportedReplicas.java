@@ -9,7 +9,7 @@ public final class ReportedReplicas {
     // The leader makes no difference between followers that answered within so long.
     private static final long IN_CONTACT_MS = 1_000;
 
-    static final int MANY_NODES = 50;
+    private static final int MANY_NODES = 50;
 
     private List<NodeHeartbeat.ReplicaReport> told = List.of();
     private long stamp;

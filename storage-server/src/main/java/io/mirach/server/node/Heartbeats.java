@@ -3,9 +3,10 @@ package io.mirach.server.node;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.StorageNode;
+import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.Opcode;
 import io.mirach.server.cluster.HeartbeatReply;
-import io.mirach.server.cluster.HeartbeatSender;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.cluster.NodeHeartbeat;
 import io.mirach.server.cluster.Pulse;
@@ -43,7 +44,7 @@ final class Heartbeats {
     private final HostedGroups groups;
     private final DiskUsage usage;
     private final Backfills backfills;
-    private final HeartbeatSender sender;
+    private final MetaGroup meta;
     private final Supplier<ClusterImage> map;
     private final ClusterWatch watch = new ClusterWatch(System::nanoTime);
     private final ReportedReplicas reported =
@@ -65,7 +66,7 @@ final class Heartbeats {
         this.groups = groups;
         this.usage = usage;
         this.backfills = backfills;
-        this.sender = new HeartbeatSender(meta::call);
+        this.meta = meta;
         this.map = map;
     }
 
@@ -180,7 +181,8 @@ final class Heartbeats {
     }
 
     private CompletableFuture<HeartbeatReply> send(NodeHeartbeat heartbeat, Duration deadline) {
-        return sender.send(heartbeat, map.get().nodes().size(), deadline)
+        return meta.call(Opcode.HEARTBEAT, heartbeat, deadline)
+                .thenApply(body -> JsonBody.decode(body, HeartbeatReply.class))
                 .thenApply(reply -> lastAnswer().map(reply::after).orElse(reply));
     }
 }

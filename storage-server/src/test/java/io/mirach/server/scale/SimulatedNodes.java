@@ -22,7 +22,7 @@ import io.mirach.raft.LogPosition;
 import io.mirach.raft.Members;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.server.cluster.ClusterMap;
-import io.mirach.server.cluster.HeartbeatSender;
+import io.mirach.server.cluster.HeartbeatReply;
 import io.mirach.server.cluster.MapFollowing;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.cluster.NodeAddresses;
@@ -177,7 +177,7 @@ final class SimulatedNodes implements AutoCloseable {
                             thread,
                             () -> MapFollowing.Need.TOPOLOGY)
                     .start();
-            HeartbeatSender sender = new HeartbeatSender(meta(topology, connections)::call);
+            MetaGroup meta = meta(topology, connections);
             ReportedReplicas reported = new ReportedReplicas(0);
             List<PlacementGroup> groups =
                     topology.placementGroups().values().stream()
@@ -195,8 +195,13 @@ final class SimulatedNodes implements AutoCloseable {
                         if (reported.spare(beat, topology.nodes().size())) {
                             return;
                         }
-                        sender.send(beat, topology.nodes().size(), Duration.ofSeconds(1))
-                                .thenAccept(reply -> reported.answered(beat, reply));
+                        meta.call(Opcode.HEARTBEAT, beat, Duration.ofSeconds(1))
+                                .thenAccept(
+                                        reply ->
+                                                reported.answered(
+                                                        beat,
+                                                        JsonBody.decode(
+                                                                reply, HeartbeatReply.class)));
                     });
         }
     }
