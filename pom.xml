@@ -54,8 +54,6 @@
     <google.java.format.version>1.28.0</google.java.format.version>
     <surefire.version>3.5.4</surefire.version>
 
-    <!-- Further flags of Error Prone. -->
-    <mirach.errorprone.args/>
     <!-- To run integration tests alone: -DskipUnitTests -->
     <skipUnitTests>false</skipUnitTests>
     <!-- Integration tests wait for elections and leases most of the time. -->
@@ -305,7 +303,7 @@
             <arg>-XDstringConcat=inline</arg>
             <arg>--should-stop=ifError=FLOW</arg>
             <arg>-Xlint:all,-processing,-serial,-classfile,-options,-try</arg>
-            <arg>-Xplugin:ErrorProne ${mirach.errorprone.args} -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:UnusedVariable:ERROR -Xep:FutureReturnValueIgnored:OFF -XepExcludedPaths:.*/target/generated-sources/.*</arg>
+            <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:UnusedVariable:ERROR -Xep:FutureReturnValueIgnored:OFF -XepExcludedPaths:.*/target/generated-sources/.*</arg>
           </compilerArgs>
           <annotationProcessorPaths>
             <path>
