@@ -107,7 +107,7 @@ public final class ChunkStore implements AutoCloseable {
                 new SegmentCleaner(
                         family, files, segments, stripes, this::moveFromLog, reclaimer, freeSpace);
         this.records = new RecordReader(family);
-        this.reader = new ChainReader(family, views, segments);
+        this.reader = new ChainReader(family, views, stripes, segments);
         this.copies = new BlockCopies(family, segments);
         this.patches = new PatchReader(family, stripes, segments);
         this.batch = family.call("begin", (db, handle) -> new ChunkBatch(this, stripes, handle));

@@ -31,6 +31,10 @@ final class StoreOptions implements AutoCloseable {
         this.database = kept(databaseOptions(memory, rate));
         this.chunks =
                 kept(familyOptions(memory))
+                        // A search in a write buffer misses the processor's caches at each step:
+                        // its keys lie 4 KiB apart.
+                        .setMemtableWholeKeyFiltering(true)
+                        .setMemtablePrefixBloomSizeRatio(0.002)
                         .setEnableBlobFiles(true)
                         .setMinBlobSize(1024)
                         .setBlobFileSize(memory.config().blobFileBytes())
@@ -101,7 +105,10 @@ final class StoreOptions implements AutoCloseable {
                         .setOptimizeFiltersForMemory(true)
                         .setCacheIndexAndFilterBlocks(true)
                         .setCacheIndexAndFilterBlocksWithHighPriority(true)
-                        .setPinTopLevelIndexAndFilter(true);
+                        .setPinTopLevelIndexAndFilter(true)
+                        // A read asks each of these small files, and finding a filter in the cache
+                        // took longer than asking it.
+                        .setPinL0FilterAndIndexBlocksInCache(true);
         return new ColumnFamilyOptions()
                 .setTableFormatConfig(table)
                 .setWriteBufferSize(memory.config().groupWriteBufferBytes())

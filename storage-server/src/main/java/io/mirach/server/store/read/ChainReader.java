@@ -7,21 +7,19 @@ import io.mirach.server.store.failure.DamagedBlockException;
 import io.mirach.server.store.failure.SegmentGoneException;
 import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.format.BlockValue;
-import io.mirach.server.store.format.ChunkKeys;
 import io.mirach.server.store.format.LoggedBlock;
 import io.mirach.server.store.format.LoggedStripe;
+import io.mirach.server.store.read.BlockLookup.Found;
 import io.mirach.server.store.rocks.ColumnFamily;
 import io.mirach.server.store.segment.KeptSegments;
 import io.mirach.server.store.segment.LoggedStripes;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
-import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import org.rocksdb.ByteBufferGetStatus;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
@@ -29,23 +27,24 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
 /**
- * Reads runs of blocks through a chain of layers with one native call for all blocks. A chain of
- * one layer needs no extent records: what RocksDB does not find is a hole. With more layers the
- * extent records say which layer has each block; of all but the newest layer that is remembered
- * ({@link SealedViews}). Records and blocks are read under one snapshot. Thread-safe.
+ * Reads runs of blocks through a chain of layers. A chain of one layer needs no extent records:
+ * what RocksDB does not find is a hole. With more layers the extent records say which layer has
+ * each block; of all but the newest layer that is remembered ({@link SealedViews}). Records and
+ * blocks are read under one snapshot. Thread-safe.
  */
 public final class ChainReader {
     private static final long HOLE = BlockLayers.HOLE;
-    private static final int STRIPE_BYTES =
-            ChunkKeys.LOGGED_STRIPE_KEY_BYTES + LoggedStripe.MAX_BYTES;
 
     private final ColumnFamily family;
     private final SealedViews views;
+    private final LoggedStripes stripes;
     private final KeptSegments segments;
 
-    public ChainReader(ColumnFamily family, SealedViews views, KeptSegments segments) {
+    public ChainReader(
+            ColumnFamily family, SealedViews views, LoggedStripes stripes, KeptSegments segments) {
         this.family = family;
         this.views = views;
+        this.stripes = stripes;
         this.segments = segments;
     }
 
@@ -76,12 +75,9 @@ public final class ChainReader {
             Arrays.fill(layers, chain.get(0).value());
             return family.call(
                     "read",
-                    (db, handle) -> {
-                        try (ReadOptions options = new ReadOptions()) {
-                            return new Run(firstBlock, layers, false)
-                                    .read(db, handle, options, allocator);
-                        }
-                    });
+                    (db, handle) ->
+                            new Run(firstBlock, layers, false)
+                                    .read(db, handle, family.newest(), allocator));
         }
         long token = views.token();
         return family.callWithSnapshot(
@@ -93,17 +89,6 @@ public final class ChainReader {
                     return new Run(firstBlock, layers, true)
                             .read(db, handle, atSnapshot, allocator);
                 });
-    }
-
-    /**
-     * What RocksDB answered for one block.
-     *
-     * @param place where the block lies in the log; null if it has a value, or is not found
-     */
-    private record Found(Status.Code code, int sizeBytes, String detail, LoggedBlock place) {
-        static Found inLog(LoggedBlock place) {
-            return new Found(Status.Code.Ok, 0, "", place);
-        }
     }
 
     /** One read of blocks whose layers are known. */
@@ -137,156 +122,43 @@ public final class ChainReader {
             if (wanted.length == 0) {
                 return holes();
             }
-            ByteBuf keys = allocator.directBuffer(wanted.length * ChunkKeys.BLOCK_KEY_BYTES);
             ByteBuf values = allocator.directBuffer(wanted.length * BlockValue.BYTES);
             BlocksRead result = null;
             try {
-                List<Found> found =
-                        wanted.length == 1
-                                ? List.of(getOne(db, handle, options, keys, values))
-                                : get(db, handle, options, keys, values);
+                List<Found> found = announced ? null : remembered();
+                if (found == null) {
+                    found =
+                            new BlockLookup(db, handle, options, firstBlock, layers, wanted)
+                                    .find(values);
+                }
                 result = gather(found, values);
                 return result;
             } finally {
-                keys.release();
                 if (result == null || result.data() != values) {
                     values.release();
                 }
             }
         }
 
-        /** The commonest read; a multi-get of one block costs a quarter more. */
-        private Found getOne(
-                RocksDB db,
-                ColumnFamilyHandle handle,
-                ReadOptions options,
-                ByteBuf keys,
-                ByteBuf values)
-                throws RocksDBException {
-            long layer = layers[wanted[0]];
-            long block = firstBlock + wanted[0];
-            keys.writeLong(layer).writeLong(block);
-            ByteBuffer value = values.nioBuffer(0, BlockValue.BYTES);
-            try {
-                int size = db.get(handle, options, keys.nioBuffer(), value);
-                if (size != RocksDB.NOT_FOUND) {
-                    return new Found(Status.Code.Ok, size, "", null);
+        /** The places of one layer's blocks, if one record in memory has them all; else null. */
+        private List<Found> remembered() {
+            long number = LoggedStripe.number(firstBlock);
+            LoggedStripe stripe =
+                    number == LoggedStripe.number(firstBlock + layers.length - 1)
+                            ? stripes.remembered(layers[0], number)
+                            : null;
+            if (stripe == null) {
+                return null;
+            }
+            List<Found> found = new ArrayList<>(layers.length);
+            for (int i = 0; i < layers.length; i++) {
+                LoggedBlock place = stripe.place(firstBlock + i);
+                if (place == null) {
+                    return null;
                 }
-            } catch (RocksDBException e) {
-                if (e.getStatus() == null) {
-                    throw e;
-                }
-                return new Found(e.getStatus().getCode(), 0, e.getMessage(), null);
+                found.add(Found.inLog(place));
             }
-            LoggedBlock place =
-                    LoggedStripes.read(db, handle, options, layer, LoggedStripe.number(block))
-                            .place(block);
-            // In neither: a hole, or it got a value between the two looks.
-            return place == null
-                    ? get(db, handle, options, keys.clear(), values).get(0)
-                    : Found.inLog(place);
-        }
-
-        /** All blocks as they are at one moment. */
-        private List<Found> get(
-                RocksDB db,
-                ColumnFamilyHandle handle,
-                ReadOptions options,
-                ByteBuf keys,
-                ByteBuf values)
-                throws RocksDBException {
-            Stripes stripes = new Stripes(keys.alloc());
-            try {
-                List<ByteBuffer> keyParts = new ArrayList<>(wanted.length + stripes.count);
-                List<ByteBuffer> valueParts = new ArrayList<>(wanted.length + stripes.count);
-                for (int k = 0; k < wanted.length; k++) {
-                    keys.writeLong(layers[wanted[k]]).writeLong(firstBlock + wanted[k]);
-                }
-                for (int k = 0; k < wanted.length; k++) {
-                    keyParts.add(
-                            keys.nioBuffer(
-                                    k * ChunkKeys.BLOCK_KEY_BYTES, ChunkKeys.BLOCK_KEY_BYTES));
-                    valueParts.add(values.nioBuffer(k * BlockValue.BYTES, BlockValue.BYTES));
-                }
-                stripes.ask(keyParts, valueParts);
-                List<ByteBufferGetStatus> got =
-                        db.multiGetByteBuffers(options, List.of(handle), keyParts, valueParts);
-                stripes.answered(got.subList(wanted.length, got.size()));
-                List<Found> found = new ArrayList<>(wanted.length);
-                for (int k = 0; k < wanted.length; k++) {
-                    found.add(found(k, got.get(k), stripes.place(k)));
-                }
-                return found;
-            } finally {
-                stripes.release();
-            }
-        }
-
-        private Found found(int k, ByteBufferGetStatus got, LoggedBlock place) {
-            Status.Code code = got.status.getCode();
-            if (place == null) {
-                return new Found(code, got.requiredSize, got.status.getState(), null);
-            }
-            if (code != Status.Code.NotFound) {
-                throw damaged(wanted[k], "is stored twice");
-            }
-            return Found.inLog(place);
-        }
-
-        /** The records of the stripes that the wanted blocks are in. */
-        private final class Stripes {
-            private final int[] indexes = new int[wanted.length];
-            private final long[] layerOf = new long[wanted.length];
-            private final long[] numbers = new long[wanted.length];
-            private int count;
-            // For each, its key and room for its record.
-            private final ByteBuf parts;
-            private final LoggedStripe[] stripes;
-
-            Stripes(ByteBufAllocator allocator) {
-                for (int k = 0; k < wanted.length; k++) {
-                    long layer = layers[wanted[k]];
-                    long number = LoggedStripe.number(firstBlock + wanted[k]);
-                    if (count == 0 || layerOf[count - 1] != layer || numbers[count - 1] != number) {
-                        layerOf[count] = layer;
-                        numbers[count++] = number;
-                    }
-                    indexes[k] = count - 1;
-                }
-                stripes = new LoggedStripe[count];
-                parts = allocator.directBuffer(count * STRIPE_BYTES);
-            }
-
-            void ask(List<ByteBuffer> keys, List<ByteBuffer> values) {
-                for (int i = 0; i < count; i++) {
-                    byte[] key = ChunkKeys.loggedStripe(layerOf[i], numbers[i]);
-                    parts.setBytes(i * STRIPE_BYTES, key);
-                    keys.add(parts.nioBuffer(i * STRIPE_BYTES, key.length));
-                    values.add(
-                            parts.nioBuffer(i * STRIPE_BYTES + key.length, LoggedStripe.MAX_BYTES));
-                }
-            }
-
-            void answered(List<ByteBufferGetStatus> got) throws RocksDBException {
-                for (int i = 0; i < count; i++) {
-                    Status status = got.get(i).status;
-                    if (status.getCode() == Status.Code.Ok) {
-                        stripes[i] = LoggedStripe.decode(numbers[i], got.get(i).value);
-                    } else if (status.getCode() != Status.Code.NotFound) {
-                        throw new RocksDBException(status);
-                    }
-                }
-            }
-
-            /** Where the k-th wanted block lies in the log; null if it does not. */
-            LoggedBlock place(int k) {
-                LoggedStripe stripe = stripes[indexes[k]];
-                return stripe == null ? null : stripe.place(firstBlock + wanted[k]);
-            }
-
-            void release() {
-                parts.release();
-            }
+            return found;
         }
 
         /** Verifies what came and moves the data together, without gaps for headers and holes. */

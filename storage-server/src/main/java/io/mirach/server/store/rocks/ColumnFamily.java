@@ -48,6 +48,7 @@ public final class ColumnFamily implements AutoCloseable {
     private final BackgroundFailures failures;
     private final Runnable onClose;
     private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
+    private final ReadOptions readOptions = new ReadOptions();
     private final WriteOptions writeOptions = new WriteOptions().setDisableWAL(true);
     // Waits while compaction is behind instead of adding to the pile.
     private final FlushOptions flushOptions = new FlushOptions().setWaitForFlush(true);
@@ -91,6 +92,11 @@ public final class ColumnFamily implements AutoCloseable {
      */
     public <T> T call(String what, NativeCall<T> work) {
         return run(what, work, StoreException::ofRead);
+    }
+
+    /** For reads of the newest state, within a {@link #call}. Shared: must not be changed. */
+    public ReadOptions newest() {
+        return readOptions;
     }
 
     /** The same for work that writes: if the disk fails it, the process must end. */
@@ -406,6 +412,7 @@ public final class ColumnFamily implements AutoCloseable {
             synchronized (held) {
                 List.copyOf(held.keySet()).forEach(this::release);
             }
+            readOptions.close();
             writeOptions.close();
             flushOptions.close();
         } finally {

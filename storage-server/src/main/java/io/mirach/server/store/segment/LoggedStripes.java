@@ -37,7 +37,7 @@ public final class LoggedStripes {
     private static final class Change {
         private final LoggedStripe places;
         private final BitSet changed = new BitSet(LoggedStripe.BLOCKS);
-        // Of the whole stripe: before, if it had to be known, and once it is in a batch.
+        // Of the whole stripe: before, if it is known, and once it is in a batch.
         private byte[] before;
         private byte[] record;
 
@@ -171,6 +171,12 @@ public final class LoggedStripes {
         return found == null ? new LoggedStripe(number) : LoggedStripe.decode(number, found);
     }
 
+    /** A stripe as it is stored, if it is in memory; else null. Any thread may ask. */
+    public LoggedStripe remembered(long layer, long number) {
+        byte[] known = records.get(this, layer, number);
+        return known == null ? null : LoggedStripe.decode(number, known);
+    }
+
     /** A stripe as it is stored. Any thread may ask. */
     public LoggedStripe stored(long layer, long number) {
         return family.call(
@@ -197,6 +203,10 @@ public final class LoggedStripes {
             Change change = each.getValue();
             byte[] key = ChunkKeys.loggedStripe(stripe.layer, stripe.number);
             change.record = whole(stripe, change).encode();
+            byte[] known = records.take(this, stripe.layer, stripe.number);
+            if (known != null) {
+                change.before = known;
+            }
             if (change.record.length > 0) {
                 batch.put(handle, key, change.record);
             } else {
@@ -225,11 +235,7 @@ public final class LoggedStripes {
     public void committed() {
         changes.forEach(
                 (key, change) -> {
-                    byte[] before =
-                            change.before == null
-                                    ? records.get(this, key.layer, key.number)
-                                    : change.before;
-                    liveBlocks.changed(before, change.record);
+                    liveBlocks.changed(change.before, change.record);
                     records.put(this, key.layer, key.number, change.record);
                 });
         changes.clear();

@@ -6,9 +6,9 @@ import java.util.function.Predicate;
 
 /**
  * The records of {@link LoggedStripe}s as they are stored, of all stores of a data dir, as far as
- * they changed lately. Who writes over one block of a stripe needs to know the others' places, and
- * RocksDB would take longer to find them than to store the block. Thread-safe; a store's own are
- * read and changed by who holds its batch.
+ * they changed lately. RocksDB would take longer to find one than it takes to read or store a
+ * block. Thread-safe. A store's own are changed only by who holds its batch, and are not here while
+ * a commit changes them: so no reader finds an older one here than another found in RocksDB.
  */
 public final class StripeRecords {
     // Each stripe has one place where it may be remembered. With about 300 bytes each, for 2 GiB of
@@ -31,6 +31,17 @@ public final class StripeRecords {
     byte[] get(LoggedStripes store, long layer, long number) {
         Known known = places.get(place(store, layer, number));
         return known != null && known.isOf(store, layer, number) ? known.record : null;
+    }
+
+    /** The same, and it is not known from now on. */
+    byte[] take(LoggedStripes store, long layer, long number) {
+        int place = place(store, layer, number);
+        Known known = places.get(place);
+        if (known == null || !known.isOf(store, layer, number)) {
+            return null;
+        }
+        places.compareAndSet(place, known, null);
+        return known.record;
     }
 
     /** Takes note of what was committed. */

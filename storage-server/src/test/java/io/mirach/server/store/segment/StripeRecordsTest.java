@@ -23,6 +23,14 @@ class StripeRecordsTest {
     }
 
     @Test
+    void whatIsTakenIsKnownNoMore() {
+        records.put(store, 1, 7, record(1));
+        assertThat(records.take(other, 1, 7)).isNull();
+        assertThat(records.take(store, 1, 7)).isEqualTo(record(1));
+        assertThat(records.get(store, 1, 7)).isNull();
+    }
+
+    @Test
     void aWholeGibibyteInOrderIsKnown() {
         for (int stripe = 0; stripe < 8192; stripe++) {
             records.put(store, 1, stripe, record(stripe));

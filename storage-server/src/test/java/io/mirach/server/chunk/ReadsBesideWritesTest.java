@@ -1,0 +1,141 @@
+package io.mirach.server.chunk;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mirach.model.Block;
+import io.mirach.protocol.cluster.GroupOrder;
+import io.mirach.server.store.StoreConfigs;
+import io.mirach.server.store.format.LoggedStripe;
+import io.mirach.server.store.read.BlocksRead;
+import io.netty.buffer.ByteBufAllocator;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Blocks move between the log and RocksDB while they are read, from memory and from there. */
+class ReadsBesideWritesTest {
+    private static final int BLOCKS = LoggedStripe.BLOCKS;
+    private static final int EXTENT_BYTES = 1 << 20;
+    private static final int VERSIONS = 3000;
+
+    @TempDir Path folder;
+    private Replica replica;
+    private long sequence;
+    private volatile int acknowledged;
+    private volatile boolean over;
+
+    @BeforeEach
+    void open() {
+        replica = new Replica(folder, StoreConfigs.unflushed());
+        replica.apply(
+                Commands.order(
+                        new GroupOrder.OpenVolume(
+                                Commands.PG,
+                                Commands.VOLUME,
+                                EXTENT_BYTES,
+                                EXTENT_BYTES,
+                                Commands.allSlots(),
+                                Commands.HEAD)),
+                Commands.admit(Commands.VOLUME, 1, Commands.EPOCH));
+    }
+
+    @AfterEach
+    void close() {
+        replica.close();
+    }
+
+    private void write(int firstBlock, int blocks, int version) {
+        ByteBuffer data = ByteBuffer.allocate(blocks * Block.BYTES);
+        for (int i = 0; i < blocks; i++) {
+            data.putInt(i * Block.BYTES, version);
+        }
+        replica.apply(
+                Commands.write(
+                        Commands.identity(0, ++sequence),
+                        (long) firstBlock * Block.BYTES,
+                        data.array(),
+                        false));
+    }
+
+    /** The version of each block; 0 for a hole. */
+    private int[] read(int firstBlock, int blocks) {
+        BlocksRead read =
+                replica.machine
+                        .store()
+                        .read(
+                                List.of(Commands.HEAD),
+                                EXTENT_BYTES / Block.BYTES,
+                                firstBlock,
+                                blocks,
+                                ByteBufAllocator.DEFAULT);
+        try {
+            BitSet present = BitSet.valueOf(read.present());
+            int[] versions = new int[blocks];
+            present.stream()
+                    .forEach(i -> versions[i] = read.data().readSlice(Block.BYTES).readInt());
+            return versions;
+        } finally {
+            read.data().release();
+        }
+    }
+
+    @Test
+    void oneReadFindsBlocksInTheLogInRocksDbAndNowhere() {
+        write(0, BLOCKS + 8, 1);
+        write(3, 2, 2);
+        write(BLOCKS + 9, 1, 3);
+        int[] expected = new int[BLOCKS + 11];
+        Arrays.fill(expected, 0, BLOCKS + 8, 1);
+        Arrays.fill(expected, 3, 5, 2);
+        expected[BLOCKS + 9] = 3;
+        assertEveryRangeReads(expected);
+        replica.restart();
+        assertEveryRangeReads(expected);
+    }
+
+    private void assertEveryRangeReads(int[] expected) {
+        for (int from = 0; from < expected.length; from++) {
+            for (int to = from + 1; to <= expected.length; to++) {
+                assertThat(read(from, to - from)).isEqualTo(Arrays.copyOfRange(expected, from, to));
+            }
+        }
+    }
+
+    /** The last block of a stripe is read alone, and with its neighbours on either side. */
+    @Test
+    void noReadGoesBackOrSeesHalfOfAWrite() {
+        write(BLOCKS - 8, 8, 1);
+        CompletableFuture<Void> reader = CompletableFuture.runAsync(this::readUntilOver);
+        try {
+            for (int version = 2; version <= VERSIONS && !reader.isDone(); version++) {
+                int blocks = version % 3 == 0 ? 2 : 8;
+                write(BLOCKS - blocks, blocks, version);
+                acknowledged = version;
+            }
+        } finally {
+            over = true;
+            reader.join();
+        }
+        assertThat(read(BLOCKS - 1, 1)).containsExactly(VERSIONS);
+    }
+
+    private void readUntilOver() {
+        int seen = 1;
+        for (int turn = 0; !over; turn++) {
+            int least = Math.max(seen, acknowledged);
+            int[] versions = turn % 3 == 0 ? read(BLOCKS - 1, 1) : read(BLOCKS - 2, 1 + turn % 3);
+            seen = versions[0];
+            assertThat(seen).isGreaterThanOrEqualTo(least);
+            if (versions.length > 1) {
+                assertThat(versions[1]).isEqualTo(seen);
+            }
+        }
+    }
+}
