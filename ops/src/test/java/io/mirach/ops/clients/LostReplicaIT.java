@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.regex.Matcher;
@@ -33,8 +34,9 @@ class LostReplicaIT {
         try (DevCluster cluster = DevCluster.start()) {
             cluster.mirach("volume", "create", "v", "--size", "16MiB");
             write(cluster, 1);
+            Path segment = awaitClosedSegmentOfPg1(cluster);
             cluster.killNode(3);
-            Path segment = flipABitOfPg1(cluster);
+            flipABit(segment);
             byte[] flipped = Files.readAllBytes(segment);
             cluster.startNode(3);
             await().atMost(SOON).untilAsserted(() -> assertThat(keptAside(cluster)).hasSize(1));
@@ -113,23 +115,27 @@ class LostReplicaIT {
         assertThat(Files.readAllBytes(copy)).isEqualTo(content(version));
     }
 
-    private Path flipABitOfPg1(DevCluster cluster) throws IOException {
+    /** Node 3 may lag behind the majority, and the open end of its log may be torn or blank. */
+    private static Path awaitClosedSegmentOfPg1(DevCluster cluster) throws IOException {
         Matcher group =
                 Pattern.compile("\"id\"\\s*:\\s*1,\\s*\"raftGroupId\"\\s*:\\s*\"([^\"]+)\"")
                         .matcher(cluster.mirach("pg", "ls", "-o", "json"));
         assertThat(group.find()).isTrue();
-        try (Stream<Path> files = Files.walk(cluster.dir())) {
-            Path segment =
-                    files.filter(file -> file.toString().contains("node-3"))
-                            .filter(file -> file.toString().contains(group.group(1)))
-                            .filter(file -> file.getFileName().toString().startsWith("log_"))
-                            .sorted()
-                            .findFirst()
-                            .orElseThrow();
-            byte[] bytes = Files.readAllBytes(segment);
-            bytes[bytes.length / 2] ^= 0x10;
-            Files.write(segment, bytes);
-            return segment;
+        Path log = cluster.dir().resolve("node-3/raft").resolve(group.group(1)).resolve("current");
+        await().atMost(SOON).until(() -> firstClosedSegment(log).isPresent());
+        return firstClosedSegment(log).orElseThrow();
+    }
+
+    private static Optional<Path> firstClosedSegment(Path log) throws IOException {
+        try (Stream<Path> files = Files.list(log)) {
+            return files.filter(file -> file.getFileName().toString().matches("log_0-[0-9]+"))
+                    .findFirst();
         }
+    }
+
+    private static void flipABit(Path segment) throws IOException {
+        byte[] bytes = Files.readAllBytes(segment);
+        bytes[bytes.length / 2] ^= 0x10;
+        Files.write(segment, bytes);
     }
 }
