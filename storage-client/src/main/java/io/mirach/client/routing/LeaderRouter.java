@@ -2,9 +2,10 @@ package io.mirach.client.routing;
 
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.GroupTable;
+import io.mirach.model.NodeTable;
 import io.mirach.model.Replica;
 import io.mirach.model.ReplicaSet;
-import io.mirach.model.StorageNode;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.netty.buffer.ByteBuf;
@@ -14,7 +15,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -50,11 +50,17 @@ public final class LeaderRouter {
     /** Where a member listens. */
     record Target(UUID dataDir, String address) {}
 
-    /**
-     * @param nodes of the map that they are from: of one version, there may be another one that
-     *     knows better where nodes are
-     */
-    private record Members(long mapVersion, Map<String, StorageNode> nodes, List<Target> targets) {}
+    /** The targets, and the parts of the map that they follow from. Most changes leave those. */
+    private record Members(
+            ReplicaSet meta, GroupTable groups, NodeTable nodes, List<Target> targets) {
+        // A new part that is equal costs a lookup; comparing it would cost more.
+        @SuppressWarnings("ReferenceEquality")
+        boolean holdIn(ClusterImage image) {
+            return meta == image.metaReplicas()
+                    && groups == image.placementGroups()
+                    && nodes == image.nodes();
+        }
+    }
 
     /** What the members are in a cluster map, and who is asked first. */
     record Group(
@@ -90,7 +96,7 @@ public final class LeaderRouter {
     private final RoutingConfig config;
     private final DoubleSupplier jitter;
 
-    private volatile Members members = new Members(-1, Map.of(), List.of());
+    private volatile Optional<Members> members = Optional.empty();
 
     // Guarded by lock.
     private final Object lock = new Object();
@@ -418,9 +424,9 @@ public final class LeaderRouter {
 
     private List<Target> targets() {
         ClusterImage current = image.get();
-        Members known = members;
-        if (known.mapVersion() == current.version() && known.nodes() == current.nodes()) {
-            return known.targets();
+        Optional<Members> known = members;
+        if (known.isPresent() && known.get().holdIn(current)) {
+            return known.get().targets();
         }
         List<Target> targets = new ArrayList<>();
         ReplicaSet replicas = group.replicas().apply(current);
@@ -430,7 +436,13 @@ public final class LeaderRouter {
                 targets.add(new Target(replica.dataDir(), node.nativeAddress()));
             }
         }
-        members = new Members(current.version(), current.nodes(), List.copyOf(targets));
+        members =
+                Optional.of(
+                        new Members(
+                                current.metaReplicas(),
+                                current.placementGroups(),
+                                current.nodes(),
+                                List.copyOf(targets)));
         return targets;
     }
 

@@ -80,7 +80,9 @@ public final class VolumeAgenda {
             }
         }
         changed.forEach(id -> steps.addAll(follow(image, id)));
-        while (begunAtMs.size() < MAX_BEGUN && !queue.isEmpty() && queue.first().atMs() <= nowMs) {
+        // In waves, whose commands share entries of the log, and whose orders share packets.
+        int limit = begunAtMs.size() <= MAX_BEGUN / 2 ? MAX_BEGUN : 0;
+        while (begunAtMs.size() < limit && !queue.isEmpty() && queue.first().atMs() <= nowMs) {
             VolumeId id = queue.pollFirst().volume();
             queued.remove(id);
             image.volumes()

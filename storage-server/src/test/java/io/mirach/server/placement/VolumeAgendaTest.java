@@ -64,9 +64,13 @@ class VolumeAgendaTest {
                 .hasOnlyElementsOfType(VolumeStep.SealHead.class);
         assertThat(agenda.plan(map.image(), HOUR + 2, false)).isEmpty();
 
+        int half = VolumeAgenda.MAX_BEGUN / 2;
+        seals.subList(1, half).forEach(map::take);
+        assertThat(agenda.plan(map.image(), HOUR + 3, false)).isEmpty();
         map.take(seals.get(0));
-        assertThat(agenda.plan(map.image(), HOUR + 3, false))
-                .hasExactlyElementsOfTypes(VolumeStep.TakeScheduled.class);
+        assertThat(agenda.plan(map.image(), HOUR + 4, false))
+                .hasSize(half)
+                .hasOnlyElementsOfType(VolumeStep.TakeScheduled.class);
         assertThat(agenda.plan(map.image(), HOUR + 6000, true))
                 .filteredOn(VolumeStep.TakeScheduled.class::isInstance)
                 .hasSize(VolumeAgenda.MAX_BEGUN);
