@@ -1,8 +1,10 @@
 package io.mirach.client;
 
+import io.mirach.client.transport.Pulse;
 import io.mirach.protocol.cluster.RenewAttachments;
 import io.mirach.protocol.cluster.Renewal;
 import io.netty.util.concurrent.EventExecutor;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -102,6 +104,9 @@ final class AttachmentRenewals {
                 life.revoked(why);
             }
         }
-        next(Math.max(MIN_PAUSE_MS, Math.min(MAX_PAUSE_MS, renewal.termMs() / RENEWALS_PER_TERM)));
+        long pauseMs =
+                Math.max(
+                        MIN_PAUSE_MS, Math.min(MAX_PAUSE_MS, renewal.termMs() / RENEWALS_PER_TERM));
+        next(Pulse.shorten(Duration.ofMillis(pauseMs)).toMillis());
     }
 }

@@ -1,6 +1,7 @@
 package io.mirach.client;
 
 import io.mirach.client.transport.NodeConnections;
+import io.mirach.client.transport.Pulse;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
@@ -259,7 +260,7 @@ final class MapFollower implements AutoCloseable {
         long poll = ++polls;
         long before = known.map(current -> current.image().version()).orElse(NOTHING_KNOWN);
         pollStartedNanos = System.nanoTime();
-        ask(POLL)
+        ask(Pulse.shorten(POLL))
                 .whenComplete(
                         (reply, failure) ->
                                 execute(

@@ -1,6 +1,7 @@
 package io.mirach.client;
 
 import io.mirach.client.transport.NodeConnections;
+import io.mirach.client.transport.Pulse;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.StorageNode;
 import io.mirach.model.trust.Trust;
@@ -106,7 +107,7 @@ public final class TrustFollower implements AutoCloseable {
             // A gateway that has not joined has nothing to follow. A node hears when its cluster is
             // secured.
             if (keyring.trust().isPresent() || !hosts.isEmpty()) {
-                poll(renewIfDue() ? POLL : Duration.ofSeconds(1));
+                poll(Pulse.shorten(renewIfDue() ? POLL : Duration.ofSeconds(1)));
             }
         } catch (InterruptedException closing) {
             return;

@@ -2,6 +2,7 @@ package io.mirach.gateway;
 
 import io.mirach.client.MirachClient;
 import io.mirach.client.transport.EventLoops;
+import io.mirach.client.transport.Pulse;
 import io.mirach.config.HostName;
 import io.mirach.metrics.Metrics;
 import io.mirach.model.ClusterImage;
@@ -13,6 +14,7 @@ import io.mirach.protocol.FutureFailure;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.Keyring;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
@@ -148,8 +150,7 @@ final class GatewayProcess implements AutoCloseable {
                                 address ->
                                         GatewayHttp.start(
                                                 address, metrics::page, this::isInClosedCluster));
-        announcer.scheduleWithFixedDelay(
-                this::tick, 0, GatewayConfig.ANNOUNCE_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+        Pulse.start(announcer, Duration.ZERO, GatewayConfig.ANNOUNCE_INTERVAL, this::tick);
         LOG.info(
                 "gateway {} serves {}{}",
                 config.name(),

@@ -10,6 +10,7 @@ import io.mirach.model.Replica;
 import io.mirach.model.StorageNode;
 import io.mirach.model.Volume;
 import io.mirach.server.cluster.HeartbeatReply;
+import io.mirach.server.cluster.HeartbeatTimes;
 import io.mirach.server.cluster.NodeHeartbeat;
 import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.cluster.StoredBytesSurvey;
@@ -65,10 +66,11 @@ final class StatusAdmin {
         ClusterImage image = leader.topology();
         Map<String, Integer> replicas = image.replicasByNode();
         Map<String, Long> seen = lastAnswer.get().map(HeartbeatReply::lastSeenMs).orElse(Map.of());
+        long downMs = HeartbeatTimes.downMs(image.nodes().size());
         List<NodeSummary> nodes =
                 image.nodes().values().stream()
                         .sorted(Comparator.comparing(StorageNode::name))
-                        .map(node -> summary(replicas, node, seen.get(node.name())))
+                        .map(node -> summary(replicas, node, seen.get(node.name()), downMs))
                         .toList();
         return new ClusterView(
                 Optional.of(image.clusterId()),
@@ -79,11 +81,12 @@ final class StatusAdmin {
                 nodes);
     }
 
-    private NodeSummary summary(Map<String, Integer> replicas, StorageNode node, Long lastSeenMs) {
+    private NodeSummary summary(
+            Map<String, Integer> replicas, StorageNode node, Long lastSeenMs, long downMs) {
         return ClusterReports.summary(
                 replicas,
                 node,
-                lastSeenMs != null && lastSeenMs <= NodeObservations.NODE_DOWN_MS,
+                lastSeenMs != null && lastSeenMs <= downMs,
                 lastSeenMs == null ? OptionalLong.empty() : OptionalLong.of(lastSeenMs),
                 clock.millis());
     }

@@ -2,6 +2,7 @@ package io.mirach.server.cluster;
 
 import io.mirach.client.MapPoll;
 import io.mirach.client.transport.NodeConnections;
+import io.mirach.client.transport.Pulse;
 import io.mirach.model.ClusterImage;
 import io.mirach.protocol.cluster.MapScope;
 import java.time.Duration;
@@ -22,7 +23,7 @@ import org.slf4j.LoggerFactory;
 public final class MapFollowing {
     private static final Logger LOG = LoggerFactory.getLogger(MapFollowing.class);
     private static final Duration POLL = Duration.ofSeconds(10);
-    private static final long PAUSE_MS = 500;
+    private static final Duration PAUSE = Duration.ofMillis(500);
 
     /** What a node has to ask others for. */
     public enum Need {
@@ -64,7 +65,7 @@ public final class MapFollowing {
         List<String> members = addresses.image().metaAddresses();
         Need now = need.get();
         if (now == Need.NOTHING || members.isEmpty()) {
-            again(PAUSE_MS);
+            again(PAUSE);
             return;
         }
         ClusterImage before = map.topology();
@@ -78,26 +79,29 @@ public final class MapFollowing {
                             }
                             // A member that answers at once with nothing new must not make this
                             // spin.
-                            again(map.topology().version() > before.version() ? 0 : PAUSE_MS);
+                            again(
+                                    map.topology().version() > before.version()
+                                            ? Duration.ZERO
+                                            : PAUSE);
                         });
     }
 
     private CompletableFuture<Void> ask(MapPoll member, Need now) {
         if (now == Need.WHOLE_MAP) {
-            return member.whole(map.image(), POLL).thenAccept(map::publish);
+            return member.whole(map.image(), Pulse.shorten(POLL)).thenAccept(map::publish);
         }
         MapPoll.Known known = new MapPoll.Known(map.topology().topology(), MapScope.TOPOLOGY);
         return member.part(
                         Optional.of(known),
                         MapScope.TOPOLOGY,
-                        now == Need.TOPOLOGY ? POLL : Duration.ofMillis(100))
+                        now == Need.TOPOLOGY ? Pulse.shorten(POLL) : Duration.ofMillis(100))
                 .thenAccept(
                         answer -> answer.map(MapPoll.Known::image).ifPresent(map::publishTopology));
     }
 
-    private void again(long delayMs) {
+    private void again(Duration pause) {
         try {
-            thread.schedule(this::poll, delayMs, TimeUnit.MILLISECONDS);
+            thread.schedule(this::poll, Pulse.shorten(pause).toMillis(), TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException closing) {
             LOG.debug("map following ends");
         }

@@ -10,7 +10,7 @@ import java.util.function.LongSupplier;
  * in a large one each node is told less often. Thread-safe.
  */
 final class NewsOfNodes {
-    private static final int TOLD_PER_SECOND = 10;
+    private static final int TOLD_PER_SECOND = 5;
 
     private final NodeObservations observations;
     private final LongSupplier clockMs;
@@ -26,14 +26,15 @@ final class NewsOfNodes {
     /** Milliseconds since each node was heard; empty if {@code node} is not told this time. */
     synchronized Map<String, Long> lastSeenMs(String node, Set<String> nodes) {
         long nowMs = clockMs.getAsLong();
-        long everyMs = nodes.size() / TOLD_PER_SECOND * 1000L;
+        // Less the second until the next heartbeat.
+        long everyMs = (nodes.size() / TOLD_PER_SECOND - 1) * 1000L;
         if (Math.abs(nowMs - toldAtMs.getOrDefault(node, 0L)) < everyMs) {
             return Map.of();
         }
         Map<String, Long> seen = new HashMap<>();
         nodes.forEach(other -> observations.lastSeenMs(other).ifPresent(ms -> seen.put(other, ms)));
         // Else a node would take those for down that a new leader has not heard yet.
-        if (nodes.contains(node) && observations.gatheringMs() > NodeObservations.NODE_DOWN_MS) {
+        if (nodes.contains(node) && observations.hasListenedEnough()) {
             toldAtMs.put(node, nowMs);
         }
         return seen;

@@ -25,6 +25,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -32,9 +33,6 @@ import java.util.function.LongSupplier;
  * Thread-safe.
  */
 public final class NodeObservations {
-    /** After so long without a heartbeat a node counts as down. */
-    public static final long NODE_DOWN_MS = 5_000;
-
     /** After so long without an announcement a gateway counts as down. */
     public static final long GATEWAY_DOWN_MS = 15_000;
 
@@ -56,6 +54,7 @@ public final class NodeObservations {
     private record Led(UUID leader, long sinceNanos) {}
 
     private final LongSupplier nanoTime;
+    private final IntSupplier nodeCount;
     // Guarded by this.
     private final Map<String, Heard> nodes = new HashMap<>();
     private final Map<String, HeardGateway> gateways = new HashMap<>();
@@ -71,8 +70,12 @@ public final class NodeObservations {
     private final Map<String, Moved> moved = new HashMap<>();
     private long leadingSinceNanos;
 
-    public NodeObservations(LongSupplier nanoTime) {
+    /**
+     * @param nodeCount how many nodes the cluster has; does not block
+     */
+    public NodeObservations(LongSupplier nanoTime, IntSupplier nodeCount) {
         this.nanoTime = nanoTime;
+        this.nodeCount = nodeCount;
         this.leadingSinceNanos = nanoTime.getAsLong();
     }
 
@@ -231,9 +234,19 @@ public final class NodeObservations {
         return heard == null ? OptionalLong.empty() : OptionalLong.of(ageMs(heard.atNanos()));
     }
 
+    /** After so long without a heartbeat a node counts as down. */
+    private long downMs() {
+        return HeartbeatTimes.downMs(nodeCount.getAsInt());
+    }
+
+    /** Whether every node has had time to be heard. */
+    boolean hasListenedEnough() {
+        return gatheringMs() > HeartbeatTimes.allHeardMs(nodeCount.getAsInt());
+    }
+
     public boolean isUp(String node) {
         OptionalLong seen = lastSeenMs(node);
-        return seen.isPresent() && seen.getAsLong() <= NODE_DOWN_MS;
+        return seen.isPresent() && seen.getAsLong() <= downMs();
     }
 
     /** One that a new leader has not heard yet is granted a full term. */
@@ -248,7 +261,7 @@ public final class NodeObservations {
      */
     public synchronized boolean hasLeft(StorageNode known) {
         Long last = heardAt.get(known.dataDirs());
-        return (last == null ? gatheringMs() : ageMs(last)) > NODE_DOWN_MS;
+        return (last == null ? gatheringMs() : ageMs(last)) > downMs();
     }
 
     /** The last heartbeat of a node, however old. */
@@ -258,7 +271,7 @@ public final class NodeObservations {
 
     /** Whether every node of the map has been heard, or has had time enough. */
     public boolean complete(ClusterImage image) {
-        return gatheringMs() > NODE_DOWN_MS
+        return hasListenedEnough()
                 || image.nodes().keySet().stream().allMatch(n -> lastSeenMs(n).isPresent());
     }
 

@@ -9,12 +9,10 @@ public final class ReportedReplicas {
     // The leader makes no difference between followers that answered within so long.
     private static final long IN_CONTACT_MS = 1_000;
 
-    private static final int MANY_NODES = 50;
-
     private List<NodeHeartbeat.ReplicaReport> told = List.of();
     private long stamp;
     private boolean known;
-    private boolean spared;
+    private int beatsSinceAnswer;
 
     /**
      * @param firstStamp one that no former life of this node came near
@@ -41,19 +39,17 @@ public final class ReportedReplicas {
                 Optional.of(new NodeHeartbeat.Reports(stamp, known)));
     }
 
-    /** Whether a heartbeat need not be sent: in a large cluster, every other one without news. */
+    /** Whether a heartbeat need not be sent: in a large cluster, most without news. */
     public synchronized boolean spare(NodeHeartbeat heartbeat, int nodes) {
-        spared =
-                !spared
-                        && nodes > MANY_NODES
-                        && heartbeat.isShort()
-                        && heartbeat.backfills().isEmpty();
-        return spared;
+        return ++beatsSinceAnswer < HeartbeatTimes.quietBeats(nodes)
+                && heartbeat.isShort()
+                && heartbeat.backfills().isEmpty();
     }
 
     /** Returns whether the heartbeat has counted. A short one does not at a new leader. */
     public synchronized boolean answered(NodeHeartbeat sent, HeartbeatReply reply) {
         known = reply.stamp().equals(Optional.of(stamp));
+        beatsSinceAnswer = 0;
         return reply.stamp().isPresent() || !sent.isShort();
     }
 

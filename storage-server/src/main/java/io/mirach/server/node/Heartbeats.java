@@ -1,5 +1,6 @@
 package io.mirach.server.node;
 
+import io.mirach.client.transport.Pulse;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.StorageNode;
@@ -7,9 +8,9 @@ import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.server.cluster.HeartbeatReply;
+import io.mirach.server.cluster.HeartbeatTimes;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.cluster.NodeHeartbeat;
-import io.mirach.server.cluster.Pulse;
 import io.mirach.server.cluster.ReportedReplicas;
 import io.mirach.server.maintenance.Backfills;
 import io.mirach.server.telemetry.ClusterWatch;
@@ -34,7 +35,7 @@ final class Heartbeats {
     private static final Duration DEADLINE = Duration.ofSeconds(5);
     private static final int BEATS_PER_FOLDER_SIZE = 5;
     private static final Duration LEADER_SEARCH = Duration.ofSeconds(6);
-    private static final long STALE_ANSWER_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final long LATE_ANSWER_MS = 2000;
 
     /** What the leader said, and when. */
     private record Answer(HeartbeatReply reply, long atNanos) {}
@@ -72,7 +73,8 @@ final class Heartbeats {
 
     /** Begins to beat; ends with the thread. */
     void start(ScheduledExecutorService thread) {
-        Pulse.start(thread, 0, this::tick);
+        Pulse.start(
+                thread, Duration.ZERO, Duration.ofMillis(HeartbeatTimes.INTERVAL_MS), this::tick);
     }
 
     /** The leader's newest answer; empty until there was one. */
@@ -82,8 +84,16 @@ final class Heartbeats {
 
     /** Whether no meta leader has answered for a while, or yet. */
     boolean isUnanswered() {
-        Optional<Answer> last = lastAnswer;
-        return last.isEmpty() || System.nanoTime() - last.get().atNanos() >= STALE_ANSWER_NANOS;
+        return currentAnswer().isEmpty();
+    }
+
+    private Optional<HeartbeatReply> currentAnswer() {
+        long staleNanos =
+                TimeUnit.MILLISECONDS.toNanos(
+                        HeartbeatTimes.quietMs(map.get().nodes().size()) + LATE_ANSWER_MS);
+        return lastAnswer
+                .filter(last -> System.nanoTime() - last.atNanos() < staleNanos)
+                .map(Answer::reply);
     }
 
     /**
@@ -93,11 +103,9 @@ final class Heartbeats {
      * @param fresh whether what is known is wrong
      */
     Optional<String> leaderHttpAddress(boolean fresh) {
-        Optional<Answer> last = lastAnswer;
-        if (!fresh
-                && last.isPresent()
-                && System.nanoTime() - last.get().atNanos() < STALE_ANSWER_NANOS) {
-            return Optional.of(last.get().reply().leaderHttpAddress());
+        Optional<HeartbeatReply> last = currentAnswer();
+        if (!fresh && last.isPresent()) {
+            return last.map(HeartbeatReply::leaderHttpAddress);
         }
         try {
             return Optional.of(

@@ -65,7 +65,8 @@ final class MetaServices implements MetadataStateMachine.Listener {
         this.feedsSyslog = config.security().auditSyslog().isPresent();
         this.keys = threads.keys;
         this.meta = meta;
-        this.observations = new NodeObservations(System::nanoTime);
+        this.observations =
+                new NodeObservations(System::nanoTime, () -> links.map().topology().nodes().size());
         this.terms = new AttachmentTerms(config.attachmentTerm(), System::nanoTime);
         GroupOrders groupOrders = new GroupOrders(links.routing());
         this.verification =

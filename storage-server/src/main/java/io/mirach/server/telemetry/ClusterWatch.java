@@ -5,8 +5,8 @@ import io.mirach.model.PlacementGroup;
 import io.mirach.model.StorageNode;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.server.cluster.HeartbeatReply;
+import io.mirach.server.cluster.HeartbeatTimes;
 import io.mirach.server.cluster.NodeHeartbeat;
-import io.mirach.server.cluster.NodeObservations;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -75,7 +75,7 @@ public final class ClusterWatch {
             if (seenMs != null) {
                 unheardSinceNanos.remove(node);
             }
-            if (silentMs > NodeObservations.NODE_DOWN_MS) {
+            if (silentMs > HeartbeatTimes.downMs(image.nodes().size())) {
                 isDown(node, silentMs);
             } else if (seenMs != null) {
                 isUp(node);

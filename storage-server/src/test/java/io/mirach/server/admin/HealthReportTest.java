@@ -44,7 +44,7 @@ class HealthReportTest {
 
     private long silence2Ms = 10;
     private long nowNanos = 1;
-    private final NodeObservations seen = new NodeObservations(() -> nowNanos);
+    private final NodeObservations seen = new NodeObservations(() -> nowNanos, () -> 3);
     private MetaState state = activeGroups();
 
     private static MetaState activeGroups() {

@@ -68,7 +68,7 @@ class StuckGroupTest {
             new DirectMetaLog(MetaFixtures.after(MetaFixtures.form()), state -> publish());
     private final ClusterMap map = new ClusterMap(log.state().image().orElseThrow(), thread);
     private long nanos;
-    private final NodeObservations observations = new NodeObservations(() -> nanos);
+    private final NodeObservations observations = new NodeObservations(() -> nanos, () -> 3);
     private RecoveryAdmin admin;
 
     private void publish() {

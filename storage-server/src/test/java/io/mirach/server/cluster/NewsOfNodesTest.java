@@ -14,17 +14,17 @@ import org.junit.jupiter.api.Test;
 
 class NewsOfNodesTest {
     private final AtomicLong nowMs = new AtomicLong(1_000_000);
-    private final NodeObservations observations =
-            new NodeObservations(() -> nowMs.get() * 1_000_000);
-    private final NewsOfNodes news = new NewsOfNodes(observations, nowMs::get);
 
     private List<Integer> secondsAtWhichOneIsTold(int nodes) {
+        NodeObservations observations =
+                new NodeObservations(() -> nowMs.get() * 1_000_000, () -> nodes);
+        NewsOfNodes news = new NewsOfNodes(observations, nowMs::get);
         Set<String> names =
                 IntStream.rangeClosed(1, nodes)
                         .mapToObj(i -> "node-" + i)
                         .collect(Collectors.toSet());
         List<Integer> told = new ArrayList<>();
-        for (int second = 1; second <= 70; second++) {
+        for (int second = 1; second <= 140; second++) {
             nowMs.addAndGet(1000);
             observations.heard(
                     new NodeHeartbeat(MetaFixtures.node(1), List.of(), List.of(), List.of()));
@@ -37,11 +37,11 @@ class NewsOfNodesTest {
 
     @Test
     void inASmallClusterEachReplyTells() {
-        assertThat(secondsAtWhichOneIsTold(5)).hasSize(70);
+        assertThat(secondsAtWhichOneIsTold(5)).hasSize(140);
     }
 
     @Test
     void inALargeOneFewDoOnceTheLeaderHasHeardAll() {
-        assertThat(secondsAtWhichOneIsTold(300)).containsExactly(1, 2, 3, 4, 5, 6, 36, 66);
+        assertThat(secondsAtWhichOneIsTold(300)).containsExactly(1, 2, 3, 4, 5, 6, 7, 66, 125);
     }
 }

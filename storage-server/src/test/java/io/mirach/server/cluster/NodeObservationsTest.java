@@ -21,6 +21,8 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class NodeObservationsTest {
     private static final long REPLACE_AFTER_MS = 600_000;
@@ -28,7 +30,8 @@ class NodeObservationsTest {
     private static final UUID GROUP = new UUID(3, 1);
 
     private long nowNanos;
-    private final NodeObservations seen = new NodeObservations(() -> nowNanos);
+    private int nodes = 3;
+    private final NodeObservations seen = new NodeObservations(() -> nowNanos, () -> nodes);
     private ClusterImage image = MetaFixtures.after(MetaFixtures.form()).image().orElseThrow();
 
     private void pass(long ms) {
@@ -54,6 +57,28 @@ class NodeObservationsTest {
         assertThat(sight(REPLACE_AFTER_MS, 0).away()).containsExactlyInAnyOrder("node-2", "node-3");
         assertThat(sight(REPLACE_AFTER_MS, 0).up()).containsExactly("node-1");
         assertThat(sight(0, 0).away()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3, 5000", "50, 5000", "51, 6000", "300, 9000", "3000, 9000"})
+    void nodeIsDownFourSecondsAfterItsHeartbeatWasDue(int count, long downMs) {
+        nodes = count;
+        heard(MetaFixtures.node(1));
+        pass(downMs);
+        assertThat(seen.isUp("node-1")).isTrue();
+
+        pass(1);
+        assertThat(seen.isUp("node-1")).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3, 5000", "200, 5000", "300, 6000"})
+    void newLeaderWaitsForNodesThatItHasNotHeard(int count, long waitMs) {
+        nodes = count;
+        pass(waitMs);
+        assertThat(seen.complete(image)).isFalse();
+        pass(1);
+        assertThat(seen.complete(image)).isTrue();
     }
 
     @Test
@@ -82,7 +107,7 @@ class NodeObservationsTest {
                         Map.of());
         heard(moved);
         assertThat(seen.hasLeft(known)).as("this leader has only begun to listen").isFalse();
-        pass(NodeObservations.NODE_DOWN_MS + 1);
+        pass(5_001);
         assertThat(seen.hasLeft(known)).isTrue();
         heard(known);
         heard(moved);

@@ -54,14 +54,18 @@ class ReportedReplicasTest {
     }
 
     @Test
-    void inALargeClusterEveryOtherHeartbeatWithoutNewsIsSpared() {
+    void inALargeClusterMostHeartbeatsWithoutNewsAreSpared() {
         NodeHeartbeat first = beat("a");
         assertThat(reported.spare(first, 300)).isFalse();
         reported.answered(first, reply(first.stamp()));
+        assertThat(reported.spare(beat("a"), 50)).isFalse();
+        reported.answered(first, reply(first.stamp()));
 
-        assertThat(reported.spare(beat("a"), 3)).isFalse();
-        assertThat(Stream.generate(() -> reported.spare(beat("a"), 300)).limit(4))
-                .containsExactly(true, false, true, false);
+        assertThat(Stream.generate(() -> reported.spare(beat("a"), 300)).limit(6))
+                .as("from the fifth on, until one is answered")
+                .containsExactly(true, true, true, true, false, false);
+        reported.answered(first, reply(first.stamp()));
+        assertThat(reported.spare(beat("a"), 300)).isTrue();
         assertThat(reported.spare(beat("b"), 300)).isFalse();
     }
 }

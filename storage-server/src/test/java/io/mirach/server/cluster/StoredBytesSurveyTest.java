@@ -49,7 +49,7 @@ class StoredBytesSurveyTest {
     }
 
     private final ClusterImage image = image();
-    private final NodeObservations seen = new NodeObservations(() -> 0);
+    private final NodeObservations seen = new NodeObservations(() -> 0, () -> 3);
 
     /** By node address: the groups that it is asked for. */
     private final Map<String, List<PlacementGroupId>> asked = new HashMap<>();

@@ -47,7 +47,7 @@ class UpgradeTest {
                     new ClusterRouting(
                             map::image, connections, loops.next(), RoutingConfig.DEFAULT));
     private long nanos;
-    private final NodeObservations observations = new NodeObservations(() -> nanos);
+    private final NodeObservations observations = new NodeObservations(() -> nanos, () -> 3);
     private final Upgrade upgrade =
             new Upgrade(
                     map,

@@ -34,7 +34,7 @@ class CertificationTest {
     private CompletableFuture<VerificationView> outcome = new CompletableFuture<>();
     private int compared;
     private final Certification certification =
-            new Certification(this::compare, new NodeObservations(() -> 0));
+            new Certification(this::compare, new NodeObservations(() -> 0, () -> 3));
 
     private CompletableFuture<VerificationView> compare(
             PlacementGroup group, List<Replica> replicas) {

@@ -46,7 +46,7 @@ class ScrubsTest {
     private final Map<PlacementGroupId, Consumer<VerificationView>> listeners = new HashMap<>();
     private final List<PlacementGroupId> begun = new ArrayList<>();
     private final Set<UUID> missing = new java.util.HashSet<>();
-    private final NodeObservations observations = new NodeObservations(() -> 0);
+    private final NodeObservations observations = new NodeObservations(() -> 0, () -> 3);
     private MetaState state = MetaTransition.apply(MetaState.EMPTY, MetaFixtures.form()).next();
     private long nanos;
     private long nowMs = Duration.ofDays(20_000).toMillis();

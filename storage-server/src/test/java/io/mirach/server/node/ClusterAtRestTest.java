@@ -127,7 +127,7 @@ class ClusterAtRestTest {
     }
 
     private final class Leader {
-        final NodeObservations observations = new NodeObservations(() -> nanos());
+        final NodeObservations observations = new NodeObservations(() -> nanos(), () -> 3);
         final AttachmentTerms terms = new AttachmentTerms(Duration.ofSeconds(30), () -> nanos());
         final MetaGroup meta =
                 new MetaGroup(

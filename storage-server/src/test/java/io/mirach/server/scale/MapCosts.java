@@ -11,6 +11,7 @@ import io.mirach.client.MirachClient;
 import io.mirach.client.MirachClientConfig;
 import io.mirach.client.MirachClients;
 import io.mirach.client.transport.NodeConnections;
+import io.mirach.client.transport.Pulse;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Export;
@@ -188,8 +189,11 @@ public final class MapCosts {
                                 MirachClientConfig.of(cluster.endpoints(), name, name, "secret"))
                         .join();
         gateways.add(client);
-        announcer.scheduleWithFixedDelay(
-                () -> client.registerGateway(MetaFixtures.gateway(name)), 0, 3, TimeUnit.SECONDS);
+        Pulse.start(
+                announcer,
+                Duration.ZERO,
+                Duration.ofSeconds(3),
+                () -> client.registerGateway(MetaFixtures.gateway(name)));
         IntStream.range(0, PER_GATEWAY)
                 .mapToObj(
                         i ->

@@ -5,6 +5,7 @@ import io.mirach.client.routing.RoutingConfig;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.client.transport.NodeConnections;
+import io.mirach.client.transport.Pulse;
 import io.mirach.client.transport.TransportConfig;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
@@ -23,11 +24,11 @@ import io.mirach.raft.Members;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.server.cluster.ClusterMap;
 import io.mirach.server.cluster.HeartbeatReply;
+import io.mirach.server.cluster.HeartbeatTimes;
 import io.mirach.server.cluster.MapFollowing;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.cluster.NodeAddresses;
 import io.mirach.server.cluster.NodeHeartbeat;
-import io.mirach.server.cluster.Pulse;
 import io.mirach.server.cluster.ReportedReplicas;
 import io.mirach.server.cluster.StoredBytes;
 import io.mirach.server.store.space.Room;
@@ -185,7 +186,8 @@ final class SimulatedNodes implements AutoCloseable {
                             .toList();
             Pulse.start(
                     thread,
-                    1000L * i / nodes.size(),
+                    Duration.ofMillis(HeartbeatTimes.INTERVAL_MS * i / nodes.size()),
+                    Duration.ofMillis(HeartbeatTimes.INTERVAL_MS),
                     () -> {
                         NodeHeartbeat beat =
                                 reported.shorten(
