@@ -2,6 +2,7 @@ package io.mirach.server.node;
 
 import io.mirach.client.TrustFollower;
 import io.mirach.client.transport.EventLoops;
+import io.mirach.model.ClusterImage;
 import io.mirach.model.trust.AuditEvent;
 import io.mirach.protocol.Opcode;
 import io.mirach.server.cluster.MetaGroup;
@@ -13,6 +14,7 @@ import io.mirach.server.security.VolumeGuard;
 import io.mirach.server.transport.RequestHandler;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -53,13 +55,24 @@ final class SecurityServices implements AutoCloseable {
                 new TrustFollower(
                         own.keyring(),
                         links.connections(),
-                        () -> TrustFollower.addressesIn(links.addresses().image()),
+                        () -> tellers(links.addresses().image(), config.name()),
                         (request, deadline) -> meta.call(Opcode.CERTIFY, request, deadline),
                         own.hosts());
         this.feed =
                 config.security()
                         .auditSyslog()
                         .map(daemon -> new AuditFeed(daemon, config.name(), meta));
+    }
+
+    /**
+     * Whom a node asks for the trust. A long poll at itself would keep it from learning of a leader
+     * whose key it lacks.
+     */
+    static List<String> tellers(ClusterImage image, String self) {
+        List<String> others = new ArrayList<>(TrustFollower.addressesIn(image));
+        Optional.ofNullable(image.nodes().get(self))
+                .ifPresent(node -> others.remove(node.nativeAddress()));
+        return others;
     }
 
     Map<Opcode, RequestHandler> handlers() {
