@@ -1,7 +1,6 @@
 package io.mirach.server.chunk;
 
 import java.util.Arrays;
-import java.util.stream.LongStream;
 
 /** Changed copies of arrays of numbers. */
 final class LongColumns {
@@ -36,16 +35,17 @@ final class LongColumns {
 
     /** Those of {@code some} that {@code others} lacks. All three ascend. */
     static long[] minus(long[] some, long[] others) {
-        LongStream.Builder left = LongStream.builder();
+        long[] left = new long[some.length];
+        int count = 0;
         int at = 0;
         for (long value : some) {
             while (at < others.length && others[at] < value) {
                 at++;
             }
             if (at == others.length || others[at] != value) {
-                left.add(value);
+                left[count++] = value;
             }
         }
-        return left.build().toArray();
+        return Arrays.copyOf(left, count);
     }
 }

@@ -136,6 +136,17 @@ class StoredCountTest {
     }
 
     @Test
+    void emptyLayersHideNothing() {
+        seal(100, 200);
+        write(200, 1, 0, 1, 1);
+        seal(200, 300);
+        seal(300, 400);
+        write(400, 2, 1, 2, 2);
+        seal(400, 500);
+        assertStored(3 * 4096);
+    }
+
+    @Test
     void aCountIsTheSameAfterACrash() {
         apply(Commands.write(0, 1, filled(8 * 4096, 1)));
         apply(Commands.write(3L * EXTENT_BYTES, 1, filled(4096, 1)));

@@ -1,11 +1,13 @@
 package io.mirach.server.store.read;
 
+import io.mirach.model.LayerId;
 import io.mirach.server.store.format.Bitmap;
 import io.mirach.server.store.format.ExtentRecord;
 import io.mirach.server.store.rocks.ColumnFamily;
-import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ReadOptions;
@@ -89,15 +91,15 @@ public final class ReaderCount {
             throws RocksDBException {
         // What is counted is not what clients read: leave the cache to them.
         atSnapshot.setFillCache(false);
-        List<ExtentCursor> cursors = new ArrayList<>();
+        List<LayerId> layers = tree.layers().stream().map(LayerTree.Layer::layer).toList();
+        Map<LayerId, ExtentCursor> cursors = new HashMap<>();
         try {
-            for (LayerTree.Layer layer : tree.layers()) {
-                cursors.add(
-                        new ExtentCursor(db, handle, atSnapshot, layer.layer(), fromExtent, -1));
+            for (LayerId layer : OccupiedLayers.among(layers, db, handle, atSnapshot)) {
+                cursors.put(layer, new ExtentCursor(db, handle, atSnapshot, layer, fromExtent, -1));
             }
             for (int counted = 0; ; counted++) {
                 long extent = ExtentCursor.END;
-                for (ExtentCursor cursor : cursors) {
+                for (ExtentCursor cursor : cursors.values()) {
                     extent = Math.min(extent, cursor.extent());
                 }
                 if (extent == ExtentCursor.END) {
@@ -109,19 +111,20 @@ public final class ReaderCount {
                 count(cursors, extent);
             }
         } finally {
-            cursors.forEach(ExtentCursor::close);
+            cursors.values().forEach(ExtentCursor::close);
         }
     }
 
-    private void count(List<ExtentCursor> cursors, long extent) throws RocksDBException {
+    private void count(Map<LayerId, ExtentCursor> cursors, long extent) throws RocksDBException {
         for (int i = 0; i < readers.length; i++) {
             readers[i].set(tree.layers().get(i).readers());
         }
         for (int i = 0; i < readers.length; i++) {
             LayerTree.Layer layer = tree.layers().get(i);
+            ExtentCursor cursor = cursors.get(layer.layer());
             ExtentRecord held =
-                    cursors.get(i).extent() == extent
-                            ? cursors.get(i).next(blocksPerExtent)
+                    cursor != null && cursor.extent() == extent
+                            ? cursor.next(blocksPerExtent)
                             : ExtentRecord.empty(blocksPerExtent);
             tell(layer, readers[i], held.present());
             if (layer.below().isPresent()) {
