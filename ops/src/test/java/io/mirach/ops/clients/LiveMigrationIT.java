@@ -40,7 +40,7 @@ class LiveMigrationIT {
                             "-f",
                             "luks",
                             "-o",
-                            "key-secret=key,iter-time=10",
+                            "key-secret=key,iter-time=10,hash-alg=sha512",
                             "nbd+unix:///guest?socket=" + work.resolve("host7/nbd.sock"),
                             "1M")
                     .run(SOON);

@@ -27,8 +27,12 @@ class LuksIT {
 
     /** How QEMU opens a volume. */
     private enum Kind {
-        LUKS("luks", "key-secret=key", "iter-time=10"),
-        QCOW2("qcow2", "encrypt.key-secret=key", "encrypt.format=luks,encrypt.iter-time=10");
+        // QEMU 7.2 fails if it cannot time its hash, and SHA-256 in hardware is too quick for that.
+        LUKS("luks", "key-secret=key", "iter-time=10,hash-alg=sha512"),
+        QCOW2(
+                "qcow2",
+                "encrypt.key-secret=key",
+                "encrypt.format=luks,encrypt.iter-time=10,encrypt.hash-alg=sha512");
 
         final String driver;
         final String key;

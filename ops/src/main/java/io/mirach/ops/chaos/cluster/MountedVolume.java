@@ -93,7 +93,7 @@ public final class MountedVolume implements AutoCloseable {
                 "-f",
                 "luks",
                 "-o",
-                "key-secret=key,iter-time=10",
+                "key-secret=key,iter-time=10,hash-alg=sha512",
                 NbdUri.ofUnixSocket(socket, export),
                 "1M");
     }
