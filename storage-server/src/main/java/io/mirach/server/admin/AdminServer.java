@@ -194,7 +194,7 @@ public final class AdminServer implements AutoCloseable {
     }
 
     private void routes(JavalinConfig config) {
-        ApiRoutes routes = new ApiRoutes(config, membership, callers);
+        ApiRoutes routes = new ApiRoutes(config, node, membership, callers);
         routes.here(HandlerType.GET, HEALTH, Permission.PUBLIC, request -> request.result("ok\n"));
         routes.here(
                 HandlerType.GET,
