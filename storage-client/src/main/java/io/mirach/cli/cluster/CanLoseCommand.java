@@ -54,13 +54,7 @@ public final class CanLoseCommand extends ReadCommand<LossView> {
         if (!loss.safe()) {
             return loss.groups().stream()
                     .filter(group -> !group.survives())
-                    .map(
-                            group ->
-                                    (group.id() == 0 ? "the meta group" : "pg" + group.id())
-                                            + " would have "
-                                            + group.left()
-                                            + " current members up, and needs "
-                                            + group.needed())
+                    .map(CanLoseCommand::shortfall)
                     .collect(Collectors.joining("; "));
         }
         String served =
@@ -74,6 +68,20 @@ public final class CanLoseCommand extends ReadCommand<LossView> {
         return loss.leads() == 0
                 ? served
                 : served + "; the " + loss.leads() + " that it leads pause for an election";
+    }
+
+    private static String shortfall(LossView.Group group) {
+        String name = group.id() == 0 ? "the meta group" : "pg" + group.id();
+        // Only a group's leader knows who is current, so none counts while there is no leader.
+        if (group.left() == 0) {
+            return name
+                    + " has no other member that is known to be current, or is changing its leader";
+        }
+        return name
+                + " would have "
+                + group.left()
+                + " current members up, and needs "
+                + group.needed();
     }
 
     static MirachException unsafe(LossView loss) {

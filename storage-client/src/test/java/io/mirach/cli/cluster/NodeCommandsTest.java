@@ -162,6 +162,16 @@ class NodeCommandsTest extends CliOnFakeServer {
     }
 
     @Test
+    void canLoseDoesNotCallMembersDownOfWhichNothingIsKnown() {
+        server.on(
+                "GET /v1/nodes/node-4/loss",
+                new LossView("node-4", false, 0, List.of(new LossView.Group(1, 0, 2))));
+        CliRun no = run("can-lose", "node-4");
+        assertThat(no.exitCode()).isEqualTo(ExitCode.REFUSED.number());
+        assertThat(no.out()).startsWith("no: pg1 ").contains("changing its leader");
+    }
+
+    @Test
     void adviceSaysWhatToType() {
         server.on(
                 "GET /v1/advice",
