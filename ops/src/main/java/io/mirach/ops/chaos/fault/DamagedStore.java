@@ -44,6 +44,8 @@ final class DamagedStore {
     private final ClusterNode victim;
     // Groups of which the victim was seen to know that its replica is not intact, or was not.
     private final Set<Integer> noticed = new TreeSet<>();
+    // Groups of which it was seen to have no replica. One that moves away is deleted unread.
+    private final Set<Integer> elsewhere = new TreeSet<>();
     private final Set<String> lostBefore;
 
     DamagedStore(Fault.Scene scene, ClusterNode victim) {
@@ -113,6 +115,9 @@ final class DamagedStore {
                                 member(group).filter(DamagedStore::isOrWasDamaged).isPresent()
                                         || wasQuarantined(group))
                 .forEach(group -> noticed.add(group.id()));
+        groups.stream()
+                .filter(group -> member(group).isEmpty())
+                .forEach(group -> elsewhere.add(group.id()));
     }
 
     /** A small replica may be rebuilt between two looks at its group. */
@@ -162,6 +167,7 @@ final class DamagedStore {
     private void requireNoticed(Set<Long> blocks, String what) {
         Set<Integer> expected = new TreeSet<>();
         blocks.forEach(block -> expected.add(scene.needed(RegistersWorkload.class).groupOf(block)));
+        expected.removeAll(elsewhere);
         if (!noticed.containsAll(expected)) {
             throw new PromiseBrokenException(
                     "it went unnoticed in placement groups "
