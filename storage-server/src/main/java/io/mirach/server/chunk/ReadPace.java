@@ -19,10 +19,13 @@ final class ReadPace {
     // Two in a row are too many.
     private static final double LONG_COUNTS = 8;
     private static final int SAMPLES = 32;
+    // After a long read. Long ones that count as waits without a look are too few for MOST.
+    private static final int DOUBTED = 8;
     static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     // Of the last reads, as a part of one.
     private volatile double waiting;
+    private volatile int doubted;
     private volatile boolean slow;
     private volatile long slowSinceNanos;
 
@@ -31,8 +34,30 @@ final class ReadPace {
         return !slow || nowNanos - slowSinceNanos >= PAUSE_NANOS;
     }
 
-    /** Notes how long a thread waited in a read that it did itself. */
-    void waited(long nanos, long endNanos) {
+    /**
+     * Whether the next read's CPU time is wanted. To ask for it takes two system calls, and a short
+     * read cannot have waited.
+     */
+    boolean isInDoubt() {
+        return doubted > 0;
+    }
+
+    /**
+     * Notes a read that a thread did itself.
+     *
+     * @param busyNanos its CPU time; 0 if that was not asked for
+     */
+    void took(long nanos, long busyNanos, long endNanos) {
+        int left = doubted;
+        if (nanos >= WAIT_NANOS) {
+            doubted = DOUBTED;
+        } else if (left > 0) {
+            doubted = left - 1;
+        }
+        waited(nanos - busyNanos, endNanos);
+    }
+
+    private void waited(long nanos, long endNanos) {
         double sample = nanos < WAIT_NANOS ? 0 : nanos < LONG_NANOS ? 1 : LONG_COUNTS;
         double now = waiting + (sample - waiting) / SAMPLES;
         boolean isSlow = now > MOST;

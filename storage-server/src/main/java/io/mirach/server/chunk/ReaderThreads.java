@@ -88,15 +88,16 @@ final class ReaderThreads implements AutoCloseable {
         if (!smallReads.isQuick(start)) {
             return submit(work);
         }
-        long busyBefore = THREADS.getCurrentThreadCpuTime();
+        boolean inDoubt = smallReads.isInDoubt();
+        long busyBefore = inDoubt ? THREADS.getCurrentThreadCpuTime() : 0;
         try {
             return CompletableFuture.completedFuture(work.get());
         } catch (RuntimeException e) {
             return CompletableFuture.failedFuture(e);
         } finally {
-            long busy = THREADS.getCurrentThreadCpuTime() - busyBefore;
+            long busy = inDoubt ? THREADS.getCurrentThreadCpuTime() - busyBefore : 0;
             long end = System.nanoTime();
-            smallReads.waited(end - start - busy, end);
+            smallReads.took(end - start, busy, end);
         }
     }
 

@@ -48,9 +48,36 @@ class ReadPaceTest {
         }
     }
 
+    @Test
+    void readsThatOnlyComputeLongStayQuickHoweverOftenTheyCome() {
+        for (int period = 1; period <= 32; period++) {
+            for (int i = 0; i < 1_000; i++) {
+                read(0, i % period == 0 ? 200 : 5);
+                assertThat(pace.isQuick(nowNanos)).as("one of %d", period).isTrue();
+            }
+        }
+    }
+
+    @Test
+    void cpuTimeIsWantedOnlyForAWhileAfterALongRead() {
+        read(5);
+        assertThat(pace.isInDoubt()).isFalse();
+        read(0, 200);
+        assertThat(pace.isInDoubt()).isTrue();
+        for (int i = 0; i < 32; i++) {
+            read(5);
+        }
+        assertThat(pace.isInDoubt()).isFalse();
+    }
+
     private void read(long waitMicros) {
-        long waited = TimeUnit.MICROSECONDS.toNanos(waitMicros);
-        nowNanos += waited;
-        pace.waited(waited, nowNanos);
+        read(waitMicros, 10);
+    }
+
+    private void read(long waitMicros, long busyMicros) {
+        long busy = TimeUnit.MICROSECONDS.toNanos(busyMicros);
+        long took = TimeUnit.MICROSECONDS.toNanos(waitMicros) + busy;
+        nowNanos += took;
+        pace.took(took, pace.isInDoubt() ? busy : 0, nowNanos);
     }
 }

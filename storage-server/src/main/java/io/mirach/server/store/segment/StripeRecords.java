@@ -1,6 +1,7 @@
 package io.mirach.server.store.segment;
 
 import io.mirach.server.store.format.LoggedStripe;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Predicate;
 
@@ -11,42 +12,67 @@ import java.util.function.Predicate;
  * a commit changes them: so no reader finds an older one here than another found in RocksDB.
  */
 public final class StripeRecords {
-    // Each stripe has one place where it may be remembered. With about 300 bytes each, for 2 GiB of
-    // blocks in a row.
+    // With about 300 bytes each, for up to 2 GiB of blocks.
     private static final int PLACES = 16_384;
+    // So many places in a row are open to a stripe. With one, volumes would push each other out
+    // while most places are free.
+    private static final int CHOICES = 4;
+    private static final int ROW_BITS = Integer.numberOfTrailingZeros(PLACES / CHOICES);
+    // 2^64 divided by the golden ratio: it spreads neighbours evenly.
+    private static final long SPREAD = 0x9E37_79B9_7F4A_7C15L;
 
     private record Known(LoggedStripes store, long layer, long number, byte[] record) {
         private boolean isOf(LoggedStripes other, long otherLayer, long otherNumber) {
-            return store == other && layer == otherLayer && number == otherNumber;
+            return number == otherNumber && layer == otherLayer && store == other;
         }
     }
 
     private final AtomicReferenceArray<Known> places = new AtomicReferenceArray<>(PLACES);
 
-    private static int place(LoggedStripes store, long layer, long number) {
-        return (int) (number + 31 * (layer + 31L * store.hashCode())) & (PLACES - 1);
+    /** The store does not count: the groups of a volume have different stripes of it. */
+    private static int firstPlace(long layer, long number) {
+        return (int) (((layer << Integer.SIZE) + number) * SPREAD >>> (Long.SIZE - ROW_BITS))
+                * CHOICES;
     }
 
     /** Null if it is not known. */
     byte[] get(LoggedStripes store, long layer, long number) {
-        Known known = places.get(place(store, layer, number));
-        return known != null && known.isOf(store, layer, number) ? known.record : null;
+        return find(store, layer, number, false);
     }
 
     /** The same, and it is not known from now on. */
     byte[] take(LoggedStripes store, long layer, long number) {
-        int place = place(store, layer, number);
-        Known known = places.get(place);
-        if (known == null || !known.isOf(store, layer, number)) {
-            return null;
+        return find(store, layer, number, true);
+    }
+
+    private byte[] find(LoggedStripes store, long layer, long number, boolean takes) {
+        int first = firstPlace(layer, number);
+        for (int place = first; place < first + CHOICES; place++) {
+            Known known = places.get(place);
+            if (known != null && known.isOf(store, layer, number)) {
+                if (takes) {
+                    places.compareAndSet(place, known, null);
+                }
+                return known.record;
+            }
         }
-        places.compareAndSet(place, known, null);
-        return known.record;
+        return null;
     }
 
     /** Takes note of what was committed. */
     void put(LoggedStripes store, long layer, long number, byte[] record) {
-        places.set(place(store, layer, number), new Known(store, layer, number, record));
+        int first = firstPlace(layer, number);
+        int chosen = first + ThreadLocalRandom.current().nextInt(CHOICES);
+        for (int place = first; place < first + CHOICES; place++) {
+            Known known = places.get(place);
+            if (known == null) {
+                chosen = place;
+            } else if (known.isOf(store, layer, number)) {
+                chosen = place;
+                break;
+            }
+        }
+        places.set(chosen, new Known(store, layer, number, record));
     }
 
     /** The layer was deleted. */

@@ -41,6 +41,34 @@ class StripeRecordsTest {
     }
 
     @Test
+    void volumesAndGroupsDoNotPushEachOtherOutWhilePlacesAreFree() {
+        // Four volumes of 256 MiB, whose extents alternate between two groups.
+        for (int i = 0; i < 8192; i++) {
+            records.put(i / 32 % 2 == 0 ? store : other, 1 + i / 2048, i % 2048, record(i));
+        }
+        int known = 0;
+        for (int i = 0; i < 8192; i++) {
+            if (records.get(i / 32 % 2 == 0 ? store : other, 1 + i / 2048, i % 2048) != null) {
+                known++;
+            }
+        }
+        assertThat(known).isGreaterThan(8000);
+    }
+
+    @Test
+    void aStripeHasOneRecordAtMostWhateverBecameFreeBesideIt() {
+        for (int stripe = 0; stripe < 16_384; stripe++) {
+            records.put(store, 1 + stripe % 2, stripe, record(1));
+        }
+        records.forget(store, 1);
+        for (int stripe = 1; stripe < 16_384; stripe += 2) {
+            records.put(store, 2, stripe, record(2));
+            assertThat(records.take(store, 2, stripe)).isEqualTo(record(2));
+            assertThat(records.get(store, 2, stripe)).isNull();
+        }
+    }
+
+    @Test
     void whatTakesAPlaceIsNeverTakenForWhatWasThere() {
         for (int stripe = 0; stripe < 100_000; stripe++) {
             records.put(store, 1, stripe, record(stripe));
