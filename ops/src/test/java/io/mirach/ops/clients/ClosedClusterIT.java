@@ -162,6 +162,7 @@ class ClosedClusterIT {
         aVolumesSocketIsForItsOwner(own);
         otherHostsNeedTheirCertificate();
         aRevokedClientIsCutOff();
+        aGuestInPlainTextHoldsUpTheClosingUnlessForced();
     }
 
     private void aVolumesSocketIsForItsOwner(String uri) {
@@ -197,30 +198,54 @@ class ClosedClusterIT {
                 .contains("TLS");
     }
 
-    private void aRevokedClientIsCutOff() {
-        List<String> words =
-                new ArrayList<>(
-                        List.of(
-                                "stdbuf",
-                                "-oL",
-                                "qemu-io",
-                                "--object",
-                                "tls-creds-x509,id=tls,endpoint=client,dir="
-                                        + folder.resolve("host7"),
-                                "--image-opts",
-                                "driver=nbd,server.type=inet,server.host="
-                                        + HOST
-                                        + ",server.port=10809,export=far,tls-creds=tls,tls-hostname=hv"));
+    /** Returns once it has written; it goes on for minutes. */
+    private Command.Running guest(String... target) {
+        List<String> words = new ArrayList<>(List.of("stdbuf", "-oL", "qemu-io"));
+        words.addAll(List.of(target));
         for (int i = 0; i < 1000; i++) {
             words.addAll(List.of("-c", "write 0 4k", "-c", "sleep 200"));
         }
         Command.Running guest = inHost(words.toArray(String[]::new)).start();
         started.add(guest);
         await().atMost(LIMIT).until(guest::output, output -> output.contains("wrote 4096"));
+        return guest;
+    }
+
+    private void aRevokedClientIsCutOff() {
+        Command.Running guest =
+                guest(
+                        "--object",
+                        "tls-creds-x509,id=tls,endpoint=client,dir=" + folder.resolve("host7"),
+                        "--image-opts",
+                        "driver=nbd,server.type=inet,server.host="
+                                + HOST
+                                + ",server.port=10809,export=far,tls-creds=tls,tls-hostname=hv");
 
         mirach("access revoke client host7").run(LIMIT);
 
         await().atMost(LIMIT).until(guest::output, output -> output.contains("write failed"));
         refused(inHost("nbdinfo", "--size", withTls("far", "host7")));
+    }
+
+    private void aGuestInPlainTextHoldsUpTheClosingUnlessForced() {
+        String uri = "nbd://" + HOST + ":10809/far";
+        asRoot(1, "cluster reopen");
+        mirach("attach far --gateway hv").run(LIMIT);
+        // A call without a token keeps the cluster open until the gateway has told of its guest.
+        mirach("volume ls --endpoint " + HOST + ":7410")
+                .env("XDG_CONFIG_HOME", folder.resolve("stranger").toString())
+                .run(LIMIT);
+        Command.Running guest = guest("-f", "raw", uri);
+
+        await().atMost(LIMIT)
+                .until(
+                        () -> refused(mirach("cluster close")),
+                        output -> output.contains("gateway hv has 1 NBD connection"));
+        assertThat(guest.output()).doesNotContain("write failed");
+
+        mirach("cluster close --force").run(LIMIT);
+
+        await().atMost(LIMIT).until(guest::output, output -> output.contains("write failed"));
+        assertThat(refused(inHost("nbdinfo", "--size", uri))).contains("TLS");
     }
 }

@@ -122,7 +122,8 @@ final class ClosingAdmin {
                                 + gateway
                                 + " has "
                                 + plain
-                                + " NBD connections of other hosts without TLS");
+                                + (plain == 1 ? " NBD connection" : " NBD connections")
+                                + " from other hosts without TLS");
     }
 
     SecurityView reopen() {
