@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.ObjLongConsumer;
 import org.rocksdb.ByteBufferGetStatus;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ReadOptions;
@@ -46,10 +47,12 @@ final class BlockLookup {
     private final long firstBlock;
     private final long[] layers;
     private final int[] wanted;
+    private final ObjLongConsumer<LoggedStripe> seen;
 
     /**
      * @param layers of the blocks from {@code firstBlock} on
      * @param wanted indexes of those that are no holes, ascending
+     * @param seen is told of the stripes with places that were read, and their numbers
      */
     BlockLookup(
             RocksDB db,
@@ -57,13 +60,15 @@ final class BlockLookup {
             ReadOptions options,
             long firstBlock,
             long[] layers,
-            int[] wanted) {
+            int[] wanted,
+            ObjLongConsumer<LoggedStripe> seen) {
         this.db = db;
         this.handle = handle;
         this.options = options;
         this.firstBlock = firstBlock;
         this.layers = layers;
         this.wanted = wanted;
+        this.seen = seen;
     }
 
     private long layer(int k) {
@@ -110,10 +115,14 @@ final class BlockLookup {
             }
             return new Found(e.getStatus().getCode(), 0, e.getMessage(), null);
         }
-        LoggedBlock place =
-                LoggedStripes.read(db, handle, options, layer(0), LoggedStripe.number(block(0)))
-                        .place(block(0));
-        return place == null ? null : Found.inLog(place);
+        long number = LoggedStripe.number(block(0));
+        LoggedStripe stripe = LoggedStripes.read(db, handle, options, layer(0), number);
+        LoggedBlock place = stripe.place(block(0));
+        if (place == null) {
+            return null;
+        }
+        seen.accept(stripe, number);
+        return Found.inLog(place);
     }
 
     /**
@@ -214,6 +223,9 @@ final class BlockLookup {
                             case NotFound -> null;
                             default -> throw new RocksDBException(status);
                         };
+                if (stripes[i] != null) {
+                    seen.accept(stripes[i], numbers[i]);
+                }
             }
         }
 

@@ -20,6 +20,7 @@ import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.ObjLongConsumer;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
@@ -128,7 +129,14 @@ public final class ChainReader {
                 List<Found> found = announced ? null : remembered();
                 if (found == null) {
                     found =
-                            new BlockLookup(db, handle, options, firstBlock, layers, wanted)
+                            new BlockLookup(
+                                            db,
+                                            handle,
+                                            options,
+                                            firstBlock,
+                                            layers,
+                                            wanted,
+                                            toMemory())
                                     .find(values);
                 }
                 result = gather(found, values);
@@ -138,6 +146,15 @@ public final class ChainReader {
                     values.release();
                 }
             }
+        }
+
+        /** To be called before the lookup. What is read at a snapshot may be outdated. */
+        private ObjLongConsumer<LoggedStripe> toMemory() {
+            if (announced) {
+                return (stripe, number) -> {};
+            }
+            long token = stripes.token();
+            return (stripe, number) -> stripes.offer(layers[0], number, stripe, token);
         }
 
         /** The places of one layer's blocks, if one record in memory has them all; else null. */

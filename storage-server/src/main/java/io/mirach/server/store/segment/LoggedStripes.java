@@ -11,6 +11,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
@@ -60,6 +61,8 @@ public final class LoggedStripes {
     // Blocks come in order. Null if it may be another by now.
     private Key lastRegion;
     private Region last;
+    // Odd while a batch changes stripes. Readers add to the records under its lock, if it is even.
+    private final AtomicLong version = new AtomicLong();
 
     /**
      * @param records of this store and others
@@ -177,6 +180,33 @@ public final class LoggedStripes {
         return known == null ? null : LoggedStripe.decode(number, known);
     }
 
+    /** For {@link #offer}: to be taken before the newest state is read. Any thread may ask. */
+    public long token() {
+        return version.get();
+    }
+
+    /**
+     * Keeps in memory what a reader found, unless a batch may have changed stripes since the token
+     * was taken. Any thread may offer.
+     */
+    public void offer(long layer, long number, LoggedStripe found, long token) {
+        if (token % 2 == 0 && records.get(this, layer, number) == null) {
+            byte[] record = found.encode();
+            synchronized (version) {
+                if (version.get() == token) {
+                    records.put(this, layer, number, record);
+                }
+            }
+        }
+    }
+
+    /** No offer is taken from here to the end of the batch, nor a later one with an older token. */
+    private void refuseOffers() {
+        synchronized (version) {
+            version.set(version.get() | 1);
+        }
+    }
+
     /** A stripe as it is stored. Any thread may ask. */
     public LoggedStripe stored(long layer, long number) {
         return family.call(
@@ -192,12 +222,16 @@ public final class LoggedStripes {
     public void forget(long layer) {
         regions.keySet().removeIf(key -> key.layer == layer);
         changes.keySet().removeIf(key -> key.layer == layer);
+        refuseOffers();
         records.forget(this, layer);
         last = null;
     }
 
     /** Puts what has changed into a batch, to be followed by {@link #committed}. */
     public void addTo(WriteBatch batch, ColumnFamilyHandle handle) throws RocksDBException {
+        if (!changes.isEmpty()) {
+            refuseOffers();
+        }
         for (Map.Entry<Key, Change> each : changes.entrySet()) {
             Key stripe = each.getKey();
             Change change = each.getValue();
@@ -243,11 +277,15 @@ public final class LoggedStripes {
 
     /** The store is closed. Any thread may tell. */
     public void close() {
+        refuseOffers();
         records.forget(this);
     }
 
     /** Ends a batch. What was not committed is as it was. */
     public void end() {
+        if (version.get() % 2 != 0) {
+            version.incrementAndGet();
+        }
         for (Key stripe : changes.keySet()) {
             regions.remove(new Key(stripe.layer, stripe.number / STRIPES));
         }

@@ -7,9 +7,9 @@ import java.util.function.Predicate;
 
 /**
  * The records of {@link LoggedStripe}s as they are stored, of all stores of a data dir, as far as
- * they changed lately. RocksDB would take longer to find one than it takes to read or store a
- * block. Thread-safe. A store's own are changed only by who holds its batch, and are not here while
- * a commit changes them: so no reader finds an older one here than another found in RocksDB.
+ * they were read or changed lately. RocksDB would take longer to find one than it takes to read or
+ * store a block. Thread-safe. A store's own are changed by one thread at a time, and are not here
+ * while a commit changes them: so no reader finds an older one here than another found in RocksDB.
  */
 public final class StripeRecords {
     // With about 300 bytes each, for up to 2 GiB of blocks.
@@ -59,7 +59,7 @@ public final class StripeRecords {
         return null;
     }
 
-    /** Takes note of what was committed. */
+    /** Takes note of what is stored. */
     void put(LoggedStripes store, long layer, long number, byte[] record) {
         int first = firstPlace(layer, number);
         int chosen = first + ThreadLocalRandom.current().nextInt(CHOICES);

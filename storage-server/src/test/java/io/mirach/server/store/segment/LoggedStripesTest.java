@@ -1,0 +1,134 @@
+package io.mirach.server.store.segment;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mirach.server.store.failure.StoreFailureListener;
+import io.mirach.server.store.format.LoggedBlock;
+import io.mirach.server.store.format.LoggedStripe;
+import io.mirach.server.store.rocks.BackgroundFailures;
+import io.mirach.server.store.rocks.BackgroundRate;
+import io.mirach.server.store.rocks.ColumnFamily;
+import io.mirach.server.store.rocks.RocksLibrary;
+import io.mirach.server.store.rocks.UnreadableFamilies;
+import io.mirach.server.store.space.FreeSpace;
+import io.mirach.server.store.space.TestDisks;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.rocksdb.Options;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.WriteBatch;
+
+/** What readers offer for the memory, at each step of a commit. */
+class LoggedStripesTest {
+    private static final long LAYER = 1;
+    private static final LoggedBlock OLD = new LoggedBlock(1, 1, 0);
+    private static final LoggedBlock NEW = new LoggedBlock(2, 2, 0);
+
+    @TempDir Path dir;
+    private final StripeRecords records = new StripeRecords();
+    private FreeSpace freeSpace;
+    private BackgroundRate rate;
+    private Options options;
+    private RocksDB db;
+    private BackgroundFailures failures;
+    private ColumnFamily family;
+    private LoggedStripes stripes;
+
+    @BeforeEach
+    void storeAStripeThatIsNotInMemory() throws IOException, RocksDBException {
+        RocksLibrary.load();
+        UnreadableFamilies unreadable = new UnreadableFamilies(dir);
+        freeSpace = TestDisks.of(dir, () -> Long.MAX_VALUE, 0, 0);
+        rate = new BackgroundRate(1 << 20, freeSpace);
+        options = new Options().setCreateIfMissing(true);
+        db = RocksDB.open(options, dir.toString());
+        failures =
+                new BackgroundFailures(db, dir, unreadable, freeSpace, StoreFailureListener.NONE);
+        family =
+                new ColumnFamily(
+                        "default",
+                        db,
+                        db.getDefaultColumnFamily(),
+                        rate,
+                        unreadable,
+                        failures,
+                        () -> {});
+        stripes = new LoggedStripes(family, records);
+        commit(OLD, () -> {});
+        records.forget(stripes);
+    }
+
+    @AfterEach
+    void close() {
+        family.close();
+        failures.close();
+        db.close();
+        options.close();
+        rate.close();
+        freeSpace.close();
+    }
+
+    private void commit(LoggedBlock place, Runnable beforeTheWrite) throws RocksDBException {
+        try (WriteBatch batch = new WriteBatch()) {
+            stripes.setPlace(LAYER, 0, place);
+            stripes.addTo(batch, db.getDefaultColumnFamily());
+            beforeTheWrite.run();
+            family.write(batch);
+            stripes.committed();
+        } finally {
+            stripes.end();
+        }
+    }
+
+    /** Reads now; offers when it is run. */
+    private Runnable reader() {
+        long token = stripes.token();
+        LoggedStripe found = stripes.stored(LAYER, 0);
+        return () -> stripes.offer(LAYER, 0, found, token);
+    }
+
+    @Test
+    void whatAReaderFoundIsRememberedUntilItChanges() throws RocksDBException {
+        reader().run();
+        assertThat(stripes.remembered(LAYER, 0).place(0)).isEqualTo(OLD);
+        commit(NEW, () -> {});
+        assertThat(stripes.remembered(LAYER, 0).place(0)).isEqualTo(NEW);
+    }
+
+    @Test
+    void nothingIsTakenDuringACommit() throws RocksDBException {
+        Runnable early = reader();
+        commit(
+                NEW,
+                () -> {
+                    early.run();
+                    reader().run();
+                    assertThat(stripes.remembered(LAYER, 0)).isNull();
+                });
+    }
+
+    @Test
+    void whatWasReadBeforeACommitEndedIsNotTakenAfterIt() throws RocksDBException {
+        Runnable[] late = {reader(), null};
+        commit(NEW, () -> late[1] = reader());
+        records.forget(stripes); // As if others had pushed it out.
+        late[0].run();
+        late[1].run();
+        assertThat(stripes.remembered(LAYER, 0)).isNull();
+    }
+
+    @Test
+    void aLayerThatIsBeingDeletedDoesNotComeBack() {
+        Runnable early = reader();
+        stripes.forget(LAYER);
+        reader().run();
+        stripes.end();
+        early.run();
+        assertThat(stripes.remembered(LAYER, 0)).isNull();
+    }
+}
