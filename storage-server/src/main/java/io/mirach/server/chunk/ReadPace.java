@@ -19,7 +19,8 @@ final class ReadPace {
     // Two in a row are too many.
     private static final double LONG_COUNTS = 8;
     private static final int SAMPLES = 32;
-    // After a long read. Long ones that count as waits without a look are too few for MOST.
+    // So many reads after a long one have their CPU time measured. An unmeasured long read counts
+    // as a wait, but at most one in nine can be such a read, which is below MOST.
     private static final int DOUBTED = 8;
     static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 

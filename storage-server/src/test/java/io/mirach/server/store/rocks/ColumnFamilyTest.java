@@ -4,16 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.mirach.server.store.failure.StoreException;
-import io.mirach.server.store.failure.StoreFailureListener;
-import io.mirach.server.store.space.FreeSpace;
-import io.mirach.server.store.space.TestDisks;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.rocksdb.Options;
-import org.rocksdb.RocksDB;
 import org.rocksdb.WriteBatch;
 
 class ColumnFamilyTest {
@@ -23,24 +18,8 @@ class ColumnFamilyTest {
     @Test
     @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void closeWaitsForABatchThatOthersWriteBeside() throws Exception {
-        RocksLibrary.load();
-        UnreadableFamilies unreadable = new UnreadableFamilies(dir);
-        try (FreeSpace freeSpace = TestDisks.of(dir, () -> Long.MAX_VALUE, 0, 0);
-                BackgroundRate rate = new BackgroundRate(1 << 20, freeSpace);
-                Options options = new Options().setCreateIfMissing(true);
-                RocksDB db = RocksDB.open(options, dir.toString());
-                BackgroundFailures failures =
-                        new BackgroundFailures(
-                                db, dir, unreadable, freeSpace, StoreFailureListener.NONE)) {
-            ColumnFamily family =
-                    new ColumnFamily(
-                            "default",
-                            db,
-                            db.getDefaultColumnFamily(),
-                            rate,
-                            unreadable,
-                            failures,
-                            () -> {});
+        try (TestFamily opened = new TestFamily(dir)) {
+            ColumnFamily family = opened.family();
             Thread committer =
                     new Thread(
                             () -> {

@@ -2,24 +2,16 @@ package io.mirach.server.store.segment;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mirach.server.store.failure.StoreFailureListener;
 import io.mirach.server.store.format.LoggedBlock;
 import io.mirach.server.store.format.LoggedStripe;
-import io.mirach.server.store.rocks.BackgroundFailures;
-import io.mirach.server.store.rocks.BackgroundRate;
 import io.mirach.server.store.rocks.ColumnFamily;
-import io.mirach.server.store.rocks.RocksLibrary;
-import io.mirach.server.store.rocks.UnreadableFamilies;
-import io.mirach.server.store.space.FreeSpace;
-import io.mirach.server.store.space.TestDisks;
+import io.mirach.server.store.rocks.TestFamily;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.rocksdb.Options;
-import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
 
@@ -31,33 +23,14 @@ class LoggedStripesTest {
 
     @TempDir Path dir;
     private final StripeRecords records = new StripeRecords();
-    private FreeSpace freeSpace;
-    private BackgroundRate rate;
-    private Options options;
-    private RocksDB db;
-    private BackgroundFailures failures;
+    private TestFamily opened;
     private ColumnFamily family;
     private LoggedStripes stripes;
 
     @BeforeEach
     void storeAStripeThatIsNotInMemory() throws IOException, RocksDBException {
-        RocksLibrary.load();
-        UnreadableFamilies unreadable = new UnreadableFamilies(dir);
-        freeSpace = TestDisks.of(dir, () -> Long.MAX_VALUE, 0, 0);
-        rate = new BackgroundRate(1 << 20, freeSpace);
-        options = new Options().setCreateIfMissing(true);
-        db = RocksDB.open(options, dir.toString());
-        failures =
-                new BackgroundFailures(db, dir, unreadable, freeSpace, StoreFailureListener.NONE);
-        family =
-                new ColumnFamily(
-                        "default",
-                        db,
-                        db.getDefaultColumnFamily(),
-                        rate,
-                        unreadable,
-                        failures,
-                        () -> {});
+        opened = new TestFamily(dir);
+        family = opened.family();
         stripes = new LoggedStripes(family, records);
         commit(OLD, () -> {});
         records.forget(stripes);
@@ -66,17 +39,13 @@ class LoggedStripesTest {
     @AfterEach
     void close() {
         family.close();
-        failures.close();
-        db.close();
-        options.close();
-        rate.close();
-        freeSpace.close();
+        opened.close();
     }
 
     private void commit(LoggedBlock place, Runnable beforeTheWrite) throws RocksDBException {
         try (WriteBatch batch = new WriteBatch()) {
             stripes.setPlace(LAYER, 0, place);
-            stripes.addTo(batch, db.getDefaultColumnFamily());
+            stripes.addTo(batch, family.call("handle", (db, handle) -> handle));
             beforeTheWrite.run();
             family.write(batch);
             stripes.committed();
