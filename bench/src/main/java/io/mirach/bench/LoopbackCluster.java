@@ -7,6 +7,7 @@ import io.mirach.client.AttachedVolume;
 import io.mirach.client.MirachClient;
 import io.mirach.client.MirachClientConfig;
 import io.mirach.client.MirachClients;
+import io.mirach.client.transport.LoopConfig;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
@@ -131,7 +132,7 @@ final class LoopbackCluster implements AutoCloseable {
                             StoreConfig.defaults(),
                             ChunkServiceConfig.defaults(),
                             NodeConfig.Replication.DEFAULT,
-                            NodeConfig.DEFAULT_EVENT_LOOPS));
+                            new LoopConfig(NodeConfig.DEFAULT_EVENT_LOOPS)));
         }
         return configs;
     }

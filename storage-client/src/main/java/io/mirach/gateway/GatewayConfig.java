@@ -1,5 +1,6 @@
 package io.mirach.gateway;
 
+import io.mirach.client.transport.LoopConfig;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.nbd.NbdAddress;
 import io.mirach.nbd.NbdLimits;
@@ -21,7 +22,7 @@ import java.util.Optional;
  *     last one has left
  * @param ioTimeout after which a request that the cluster does not answer fails with EIO; zero
  *     waits as long as it takes, as a disk would. A write that failed so may still take effect.
- * @param threads event loops that serve NBD clients and talk to nodes
+ * @param loops the threads that serve NBD clients and talk to nodes
  * @param shutdownTimeout how long the requests in flight may take at shutdown
  * @param httpAddress where metrics are served, if anywhere
  * @param advertise how clients reach it over TCP; empty for the addresses that it listens on
@@ -34,7 +35,7 @@ public record GatewayConfig(
         boolean autoAttach,
         NbdLimits limits,
         Duration ioTimeout,
-        int threads,
+        LoopConfig loops,
         Duration shutdownTimeout,
         List<AdvertisedAddress> advertise,
         Optional<NodeAddress> httpAddress) {
@@ -68,9 +69,6 @@ public record GatewayConfig(
         if (listen.isEmpty()) {
             throw new IllegalArgumentException("listen must name at least one address");
         }
-        if (threads < 1 || threads > 256) {
-            throw new IllegalArgumentException("limits.threads must be from 1 to 256: " + threads);
-        }
         if (!ioTimeout.isZero() && ioTimeout.compareTo(MIN_IO_TIMEOUT) < 0) {
             throw new IllegalArgumentException(
                     "io-timeout must be 0s (wait) or at least 1s; a failover takes a few seconds");
@@ -83,30 +81,5 @@ public record GatewayConfig(
             throw new IllegalArgumentException(
                     "advertise needs a port, as in HOST:10809, since nothing under listen has one");
         }
-    }
-
-    /** Advertises what it listens on, and serves no metrics. */
-    public GatewayConfig(
-            String name,
-            List<HttpEndpoint> endpoints,
-            List<NbdAddress> listen,
-            Path stateDir,
-            boolean autoAttach,
-            NbdLimits limits,
-            Duration ioTimeout,
-            int threads,
-            Duration shutdownTimeout) {
-        this(
-                name,
-                endpoints,
-                listen,
-                stateDir,
-                autoAttach,
-                limits,
-                ioTimeout,
-                threads,
-                shutdownTimeout,
-                List.of(),
-                Optional.empty());
     }
 }

@@ -5,6 +5,7 @@ import static io.mirach.config.ConfigFile.required;
 import static io.mirach.config.ConfigFile.size;
 import static io.mirach.config.ConfigFile.time;
 
+import io.mirach.client.transport.LoopConfig;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.config.ConfigFile;
 import io.mirach.config.HostName;
@@ -39,6 +40,7 @@ import java.util.Optional;
  *   peer-timeout: 45s                # a silent host's connections end
  *   shutdown-timeout: 20s
  *   threads: 2
+ *   busy-poll: true
  * }</pre>
  *
  * Whatever is wrong fails with INVALID_CONFIG and names the file and the key.
@@ -66,8 +68,10 @@ final class GatewayConfigFile {
             String stallTimeout,
             String peerTimeout,
             String shutdownTimeout,
-            Integer threads) {
-        static final Limits NONE = new Limits(null, null, null, null, null, null, null, null, null);
+            Integer threads,
+            Boolean busyPoll) {
+        static final Limits NONE =
+                new Limits(null, null, null, null, null, null, null, null, null, null);
     }
 
     private GatewayConfigFile() {}
@@ -90,7 +94,10 @@ final class GatewayConfigFile {
                 Optional.ofNullable(content.autoAttach()).orElse(false),
                 limitsOf(limits),
                 time("io-timeout", content.ioTimeout(), GatewayConfig.DEFAULT_IO_TIMEOUT),
-                Optional.ofNullable(limits.threads()).orElse(GatewayConfig.DEFAULT_THREADS),
+                new LoopConfig(
+                        Optional.ofNullable(limits.threads()).orElse(GatewayConfig.DEFAULT_THREADS),
+                        Optional.ofNullable(limits.busyPoll())
+                                .orElse(LoopConfig.DEFAULT_BUSY_POLL)),
                 time(
                         "limits.shutdown-timeout",
                         limits.shutdownTimeout(),

@@ -93,7 +93,7 @@ final class GatewayProcess implements AutoCloseable {
     static GatewayProcess start(GatewayConfig config, ClusterConnector connector) {
         String host = HostName.find().orElse("unknown");
         StateDir stateDir = StateDir.open(config.stateDir());
-        EventLoops loops = EventLoops.start("mirach-gateway", config.threads());
+        EventLoops loops = EventLoops.start("mirach-gateway", config.loops());
         GatewayProcess gateway = null;
         try {
             Keyring keyring = Keyring.open(config.stateDir());

@@ -3,6 +3,7 @@ package io.mirach.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mirach.client.transport.LoopConfig;
 import io.mirach.nbd.NbdAddress;
 import io.mirach.nbd.NbdLimits;
 import io.mirach.protocol.HttpEndpoint;
@@ -30,7 +31,7 @@ class AdvertisingTest {
                         false,
                         NbdLimits.DEFAULT,
                         Duration.ZERO,
-                        1,
+                        new LoopConfig(1),
                         Duration.ofSeconds(1),
                         Stream.of(advertise.split(" "))
                                 .filter(text -> !text.isEmpty())

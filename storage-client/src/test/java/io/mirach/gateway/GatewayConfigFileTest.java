@@ -3,6 +3,7 @@ package io.mirach.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mirach.client.transport.LoopConfig;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.nbd.NbdAddress;
 import io.mirach.nbd.NbdLimits;
@@ -38,7 +39,7 @@ class GatewayConfigFileTest {
         assertThat(config.limits()).isEqualTo(NbdLimits.DEFAULT);
         assertThat(config.ioTimeout()).as("it waits, as a disk would").isZero();
         assertThat(config.shutdownTimeout()).isEqualTo(Duration.ofSeconds(20));
-        assertThat(config.threads()).isPositive();
+        assertThat(config.loops()).isEqualTo(new LoopConfig(GatewayConfig.DEFAULT_THREADS, true));
         assertThat(config.httpAddress()).isEmpty();
     }
 
@@ -65,6 +66,7 @@ class GatewayConfigFileTest {
                           stall-timeout: 2m
                           shutdown-timeout: 7s
                           threads: 3
+                          busy-poll: false
                         """);
         assertThat(config.name()).isEqualTo("hypervisor-1");
         assertThat(config.endpoints())
@@ -84,7 +86,7 @@ class GatewayConfigFileTest {
         assertThat(config.limits().stallTimeout()).isEqualTo(Duration.ofMinutes(2));
         assertThat(config.shutdownTimeout()).isEqualTo(Duration.ofSeconds(7));
         assertThat(config.ioTimeout()).isEqualTo(Duration.ofSeconds(90));
-        assertThat(config.threads()).isEqualTo(3);
+        assertThat(config.loops()).isEqualTo(new LoopConfig(3, false));
     }
 
     @ParameterizedTest

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.mirach.client.transport.EventLoops;
+import io.mirach.client.transport.LoopConfig;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.model.Attachment;
 import io.mirach.model.Gateway;
@@ -55,7 +56,7 @@ class GatewayProcessTest {
                 true,
                 NbdLimits.DEFAULT,
                 GatewayConfig.DEFAULT_IO_TIMEOUT,
-                1,
+                new LoopConfig(1),
                 Duration.ofSeconds(5),
                 List.of(),
                 httpAddress);

@@ -12,6 +12,7 @@ import io.mirach.admin.StatusView;
 import io.mirach.client.MirachClient;
 import io.mirach.client.MirachClientConfig;
 import io.mirach.client.MirachClients;
+import io.mirach.client.transport.LoopConfig;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.raft.LoopbackPorts;
@@ -94,7 +95,7 @@ public final class InProcessCluster implements AutoCloseable {
                 store,
                 ChunkServiceConfig.defaults(),
                 NodeConfig.Replication.DEFAULT,
-                1);
+                new LoopConfig(1));
     }
 
     /** All nodes have other addresses, and are told of them; they must be stopped. */

@@ -1,10 +1,12 @@
 package io.mirach.client.transport;
 
 import io.netty.channel.Channel;
+import io.netty.channel.DefaultSelectStrategyFactory;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.SelectStrategyFactory;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollServerSocketChannel;
@@ -32,13 +34,25 @@ public final class EventLoops implements AutoCloseable {
     }
 
     /**
-     * Starts daemon threads.
+     * Starts daemon threads that sleep whenever they have nothing to do.
      *
      * @param name of the threads, a number follows
      */
     public static EventLoops start(String name, int threads) {
+        return start(name, threads, DefaultSelectStrategyFactory.INSTANCE);
+    }
+
+    /** The same for a node or gateway, whose threads may poll where there is epoll. */
+    public static EventLoops start(String name, LoopConfig config) {
+        return start(
+                name,
+                config.threads(),
+                config.busyPoll() ? BusyPoll::new : DefaultSelectStrategyFactory.INSTANCE);
+    }
+
+    private static EventLoops start(String name, int threads, SelectStrategyFactory waiting) {
         boolean epoll = Epoll.isAvailable();
-        IoHandlerFactory io = epoll ? SteadyEpoll.newFactory() : NioIoHandler.newFactory();
+        IoHandlerFactory io = epoll ? SteadyEpoll.newFactory(waiting) : NioIoHandler.newFactory();
         DefaultThreadFactory factory = new DefaultThreadFactory(name, true);
         return new EventLoops(new MultiThreadIoEventLoopGroup(threads, factory, io), epoll);
     }

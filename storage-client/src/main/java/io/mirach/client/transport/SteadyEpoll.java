@@ -6,6 +6,7 @@ import io.netty.channel.IoHandlerContext;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.IoOps;
 import io.netty.channel.IoRegistration;
+import io.netty.channel.SelectStrategyFactory;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollIoOps;
 
@@ -22,8 +23,8 @@ final class SteadyEpoll implements IoHandler {
         this.epoll = epoll;
     }
 
-    static IoHandlerFactory newFactory() {
-        IoHandlerFactory epoll = EpollIoHandler.newFactory();
+    static IoHandlerFactory newFactory(SelectStrategyFactory waiting) {
+        IoHandlerFactory epoll = EpollIoHandler.newFactory(0, waiting);
         return executor -> new SteadyEpoll(epoll.newHandler(executor));
     }
 

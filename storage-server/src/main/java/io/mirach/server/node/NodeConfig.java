@@ -1,5 +1,6 @@
 package io.mirach.server.node;
 
+import io.mirach.client.transport.LoopConfig;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.server.chunk.ChunkServiceConfig;
@@ -43,7 +44,7 @@ public record NodeConfig(
         StoreConfig store,
         ChunkServiceConfig chunks,
         Replication replication,
-        int eventLoops,
+        LoopConfig eventLoops,
         Duration attachmentTerm,
         Duration trashKeep,
         List<HttpEndpoint> endpoints,
@@ -137,7 +138,6 @@ public record NodeConfig(
                 attachmentTerm.compareTo(MIN_ATTACHMENT_TERM) >= 0
                         && attachmentTerm.compareTo(MAX_ATTACHMENT_TERM) <= 0,
                 "attachment-term: from 1s to 60m");
-        require(eventLoops >= 1 && eventLoops <= 256, "limits.threads: from 1 to 256");
         require(!trashKeep.isNegative(), "trash-keep: at least 0s");
         for (Path dir : dataDirs) {
             require(
@@ -165,7 +165,7 @@ public record NodeConfig(
             StoreConfig store,
             ChunkServiceConfig chunks,
             Replication replication,
-            int eventLoops) {
+            LoopConfig eventLoops) {
         this(
                 name,
                 dataDirs,

@@ -6,6 +6,7 @@ import static io.mirach.config.ConfigFile.required;
 import static io.mirach.config.ConfigFile.size;
 import static io.mirach.config.ConfigFile.time;
 
+import io.mirach.client.transport.LoopConfig;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.config.ConfigFile;
 import io.mirach.protocol.HttpEndpoint;
@@ -59,6 +60,7 @@ import java.util.Optional;
  *   reader-threads: 4                # default: one per processor, at least 2
  *   queued-reads: 2048
  *   threads: 2                       # event loops
+ *   busy-poll: true                  # they look for work a little before they sleep
  * }</pre>
  *
  * Whatever is wrong fails with INVALID_CONFIG and names the file and the key.
@@ -97,11 +99,12 @@ public final class NodeConfigFile {
             String writeShare,
             Integer readerThreads,
             Integer queuedReads,
-            Integer threads) {
+            Integer threads,
+            Boolean busyPoll) {
         static final Limits NONE =
                 new Limits(
                         null, null, null, null, null, null, null, null, null, null, null, null,
-                        null);
+                        null, null);
     }
 
     private NodeConfigFile() {}
@@ -130,7 +133,11 @@ public final class NodeConfigFile {
                 storeOf(limits),
                 chunksOf(limits, content.dataDirs().size()),
                 replicationOf(content, limits),
-                Optional.ofNullable(limits.threads()).orElse(NodeConfig.DEFAULT_EVENT_LOOPS),
+                new LoopConfig(
+                        Optional.ofNullable(limits.threads())
+                                .orElse(NodeConfig.DEFAULT_EVENT_LOOPS),
+                        Optional.ofNullable(limits.busyPoll())
+                                .orElse(LoopConfig.DEFAULT_BUSY_POLL)),
                 time("attachment-term", content.attachmentTerm(), AttachmentTerms.DEFAULT_TERM),
                 time("trash-keep", content.trashKeep(), NodeConfig.DEFAULT_TRASH_KEEP),
                 Optional.ofNullable(content.endpoints()).orElse(List.of()).stream()

@@ -3,6 +3,7 @@ package io.mirach.server.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mirach.client.transport.LoopConfig;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.IOException;
@@ -62,6 +63,7 @@ class NodeConfigFileTest {
                                   reader-threads: 3
                                   queued-reads: 10
                                   threads: 4
+                                  busy-poll: false
                                 """);
         assertThat(config.zone()).isEqualTo("z");
         assertThat(config.rack()).isEqualTo("r");
@@ -76,7 +78,7 @@ class NodeConfigFileTest {
         assertThat(config.chunks().writeShareBytes()).isEqualTo(1 << 20);
         assertThat(config.chunks().readerThreads()).isEqualTo(3);
         assertThat(config.chunks().maxQueuedReads()).isEqualTo(10);
-        assertThat(config.eventLoops()).isEqualTo(4);
+        assertThat(config.eventLoops()).isEqualTo(new LoopConfig(4, false));
     }
 
     @ParameterizedTest
