@@ -21,6 +21,9 @@ public record ChunkServiceConfig(
         int readerThreads,
         int maxQueuedReads,
         int smallReadBlocks) {
+    // Each waits for one read of a disk at a time, and disks take many at once.
+    private static final int MIN_DEFAULT_READERS = 8;
+
     public ChunkServiceConfig {
         if (maxWriteBytesInFlight < WriteRequest.MAX_BYTES) {
             throw new IllegalArgumentException(
@@ -45,7 +48,7 @@ public record ChunkServiceConfig(
         return new ChunkServiceConfig(
                 32 << 20,
                 192 << 10,
-                Math.max(2, Runtime.getRuntime().availableProcessors()),
+                Math.max(MIN_DEFAULT_READERS, Runtime.getRuntime().availableProcessors()),
                 2048,
                 4);
     }

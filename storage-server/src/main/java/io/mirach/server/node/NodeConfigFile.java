@@ -57,7 +57,7 @@ import java.util.Optional;
  *   writes-in-flight: 32MiB          # per placement group: writes not yet answered
  *   write-share: 192KiB              # per volume, while others write a little to this node: writes
  *                                    #   under way; less is better for the others, more for this one
- *   reader-threads: 4                # default: one per processor, at least 2
+ *   reader-threads: 8                # default: one per processor, at least 8
  *   queued-reads: 2048
  *   threads: 2                       # event loops
  *   busy-poll: true                  # they look for work a little before they sleep
