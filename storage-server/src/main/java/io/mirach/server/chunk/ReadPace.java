@@ -14,10 +14,11 @@ final class ReadPace {
     // A quick disk takes 70 us or more, memory nothing.
     private static final long WAIT_NANOS = TimeUnit.MICROSECONDS.toNanos(40);
     private static final long LONG_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
-    // Some reads wait for a processor, more of them on a busy machine.
-    private static final double MOST = 0.25;
-    // Two in a row are too many.
-    private static final double LONG_COUNTS = 8;
+    // Some reads wait for a processor. On a busy machine every fourth does: replies are sent by
+    // fours, and whom they wake may run first.
+    private static final double MOST = 0.33;
+    // One may be a pause of the garbage collector. Two in a row are too many.
+    private static final double LONG_COUNTS = 6;
     private static final int SAMPLES = 32;
     // So many reads after a long one have their CPU time measured. An unmeasured long read counts
     // as a wait, but at most one in nine can be such a read, which is below MOST.

@@ -84,19 +84,20 @@ final class ReaderThreads implements AutoCloseable {
      * slow.
      */
     <R> CompletableFuture<R> submitSmall(Supplier<R> work) {
-        long start = System.nanoTime();
-        if (!smallReads.isQuick(start)) {
+        if (!smallReads.isQuick(System.nanoTime())) {
             return submit(work);
         }
         boolean inDoubt = smallReads.isInDoubt();
+        // Outside of what is timed: asked for CPU time, Linux often gives another thread its turn.
         long busyBefore = inDoubt ? THREADS.getCurrentThreadCpuTime() : 0;
+        long start = System.nanoTime();
         try {
             return CompletableFuture.completedFuture(work.get());
         } catch (RuntimeException e) {
             return CompletableFuture.failedFuture(e);
         } finally {
-            long busy = inDoubt ? THREADS.getCurrentThreadCpuTime() - busyBefore : 0;
             long end = System.nanoTime();
+            long busy = inDoubt ? THREADS.getCurrentThreadCpuTime() - busyBefore : 0;
             smallReads.took(end - start, busy, end);
         }
     }

@@ -15,7 +15,15 @@ class ReadPaceTest {
     @Test
     void readsFromMemoryStayQuickThoughSomeWaitForAProcessor() {
         for (int i = 0; i < 10_000; i++) {
-            read(i % 8 == 0 ? 3_000 : 5);
+            read(i % 4 == 0 ? 3_000 : 5);
+            assertThat(pace.isQuick(nowNanos)).as("after read %d", i).isTrue();
+        }
+    }
+
+    @Test
+    void aPauseOfTheProcessNowAndThenIsNoSlowDisk() {
+        for (int i = 0; i < 10_000; i++) {
+            read(i % 1_000 == 999 ? 20_000 : i % 16 == 0 ? 60 : 5);
             assertThat(pace.isQuick(nowNanos)).as("after read %d", i).isTrue();
         }
     }
