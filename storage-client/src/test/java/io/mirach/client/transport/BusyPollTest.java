@@ -48,6 +48,16 @@ class BusyPollTest {
         }
     }
 
+    /** The loop has the processor to itself from now on. */
+    private void assertPollsAgainWithin(int events) throws Exception {
+        awayNanos = MICRO;
+        awaitEvents(events, 80 * MICRO);
+        sleeps = 0;
+        awaitEvents(1000, 80 * MICRO);
+
+        assertThat(sleeps).isZero();
+    }
+
     @Test
     void doesNotSleepBetweenEventsThatComeSoon() throws Exception {
         awaitEvents(1000, 80 * MICRO);
@@ -100,12 +110,7 @@ class BusyPollTest {
         assertThat(polledNanos)
                 .isCloseTo((now - began) / BusyPoll.WASTE_PARTS, withinPercentage(2));
 
-        awayNanos = MICRO;
-        awaitEvents(1000, 80 * MICRO);
-        sleeps = 0;
-        awaitEvents(1000, 80 * MICRO);
-
-        assertThat(sleeps).isZero();
+        assertPollsAgainWithin(1000);
     }
 
     @Test
@@ -113,13 +118,8 @@ class BusyPollTest {
         awaitEvents(10, 80 * MICRO);
         awayNanos = 60_000 * MILLI;
         awaitEvent(80 * MICRO);
-        awayNanos = MICRO;
 
-        awaitEvents(5000, 80 * MICRO);
-        sleeps = 0;
-        awaitEvents(1000, 80 * MICRO);
-
-        assertThat(sleeps).isZero();
+        assertPollsAgainWithin(5000);
     }
 
     @Test
