@@ -77,7 +77,9 @@ public final class ChunkStores implements AutoCloseable {
         this.flushOnClose = memory.config().flushOnClose();
         this.dir = dir;
         this.freeSpace = freeSpace;
-        this.rate = new BackgroundRate(memory.config().reclaimBytesPerSecond(), freeSpace);
+        this.rate =
+                new BackgroundRate(
+                        memory.config().reclaimBytesPerSecond(), freeSpace, System::nanoTime);
         this.options = new StoreOptions(memory, rate);
         this.unreadable = new UnreadableFamilies(dir);
         List<ColumnFamilyDescriptor> descriptors = new ArrayList<>();
@@ -361,6 +363,7 @@ public final class ChunkStores implements AutoCloseable {
                 return;
             }
             closed = true;
+            rate.hurry();
             List.copyOf(open.values()).forEach(ColumnFamily::close);
         }
         // It may want the lock for its last step.

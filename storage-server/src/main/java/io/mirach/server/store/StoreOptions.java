@@ -84,7 +84,11 @@ final class StoreOptions implements AutoCloseable {
                 .setAvoidFlushDuringShutdown(true)
                 // Spreads write-back, so that a flush's fsync does not stall the Raft log's.
                 .setBytesPerSync(1 << 20)
+                // Else a disk that is slower than the rate would queue up all of a flush.
+                .setStrictBytesPerSync(true)
                 .setRateLimiter(rate.limiter())
+                // Else RocksDB takes the limiter's first rate for all that a busy store may take.
+                .setDelayedWriteRate(BackgroundRate.UNLIMITED)
                 .setStatsDumpPeriodSec(0)
                 .setStatsPersistPeriodSec(0)
                 // Only this level names the column family of a failed compaction.

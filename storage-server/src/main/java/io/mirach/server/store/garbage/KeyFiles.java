@@ -66,10 +66,7 @@ final class KeyFiles {
             return true;
         }
         BackgroundRate rate = family.rate();
-        rate.slow();
-        if (family.isClosing()) {
-            rate.hurry();
-        }
+        rate.setSlow(true);
         try (CompactionOptions options = new CompactionOptions()) {
             db.compactFiles(
                     options, handle, List.of(file.fileName()), LAST_LEVEL, USUAL_PATH, null);
@@ -80,7 +77,7 @@ final class KeyFiles {
             }
             throw e;
         } finally {
-            rate.hurry();
+            rate.setSlow(false);
         }
     }
 

@@ -3,36 +3,49 @@ package io.mirach.server.store.rocks;
 import io.mirach.server.store.space.FreeSpace;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.rocksdb.RateLimiter;
 
 /**
- * How fast RocksDB writes the files of one data dir: as fast as the disk takes them, since flushes
- * and compactions must keep up with what is written. Only while blocks are moved to give space
- * back, for which nobody waits, it is slowed: each sync of the Raft log would wait behind them.
- * Thread-safe.
+ * How fast RocksDB writes the files of one data dir. Each sync of the Raft log waits behind them,
+ * so they are spread over time: a base rate, and a multiple of what is written to the store
+ * meanwhile, so that flushes and compactions keep up. There is no limit while room is scarce, or
+ * while somebody waits for their end. Thread-safe.
  */
 public final class BackgroundRate implements AutoCloseable {
-    // More than two threads write. No more than that, since what a period allows stays allowed.
-    private static final long UNLIMITED = 4L << 30;
+    /** More than two threads write. No more than that, since what a period allows stays allowed. */
+    public static final long UNLIMITED = 4L << 30;
+
+    static final long BASE_BYTES_PER_SECOND = 32 << 20;
     private static final long REFILL_MICROS = 10_000;
     private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-    // What is written meanwhile is flushed under the same limit, and its keys are merged.
-    private static final long FILED_PER_WRITTEN = 2;
+    // What is written is flushed, its keys are merged, and about as much is moved from garbage.
+    private static final long FILED_PER_WRITTEN = 3;
+    // While a compaction runs that moves blocks anyway.
+    private static final long SLOWLY_FILED_PER_WRITTEN = 2;
 
-    private final RateLimiter limiter = new RateLimiter(UNLIMITED, REFILL_MICROS);
+    private final RateLimiter limiter = new RateLimiter(BASE_BYTES_PER_SECOND, REFILL_MICROS);
     private final long slowBytesPerSecond;
     private final FreeSpace freeSpace;
-    private volatile boolean slow;
-    // Both under this.
+    private final LongSupplier nanos;
+    // All below under this.
+    private boolean slow;
+    private int waiting;
     private long writtenBytes;
-    private long fittedNanos;
+    private long countedSinceNanos;
+    private long writtenPerSecond;
+    private boolean closed;
 
     /**
-     * @param slowBytesPerSecond for what nobody waits for, unless room is scarce
+     * @param slowBytesPerSecond the base rate while blocks are moved to give space back
      */
-    public BackgroundRate(long slowBytesPerSecond, FreeSpace freeSpace) {
+    public BackgroundRate(long slowBytesPerSecond, FreeSpace freeSpace, LongSupplier nanos) {
         this.slowBytesPerSecond = slowBytesPerSecond;
         this.freeSpace = freeSpace;
+        this.nanos = nanos;
+        this.countedSinceNanos = nanos.getAsLong();
+        freeSpace.watch(this::fit);
+        fit();
     }
 
     /** For RocksDB's options. */
@@ -40,37 +53,51 @@ public final class BackgroundRate implements AutoCloseable {
         return limiter;
     }
 
-    /** Nobody waits for what follows, until {@link #hurry}. */
-    public synchronized void slow() {
-        slow = true;
-        writtenBytes = 0;
-        fittedNanos = System.nanoTime();
-        limiter.setBytesPerSecond(slowBytesPerSecond);
+    /** Whether blocks are moved to give space back. */
+    public synchronized void setSlow(boolean slow) {
+        this.slow = slow;
+        // The last writes may have been long ago.
+        writtenPerSecond = 0;
+        fit();
     }
 
+    /** Somebody waits for RocksDB's work, until {@link #endHurry}. */
     public synchronized void hurry() {
-        slow = false;
-        limiter.setBytesPerSecond(UNLIMITED);
+        waiting++;
+        fit();
     }
 
-    boolean isSlow() {
-        return slow;
+    synchronized void endHurry() {
+        waiting--;
+        fit();
     }
 
-    /** So much was written while it is slow. */
+    /** So much was written to the store. */
     synchronized void written(long bytes) {
         writtenBytes += bytes;
-        long now = System.nanoTime();
-        long elapsed = now - fittedNanos;
-        if (slow && elapsed >= INTERVAL_NANOS) {
-            double writtenPerSecond = writtenBytes * 1e9 / elapsed;
-            limiter.setBytesPerSecond(
-                    freeSpace.isScarce()
-                            ? UNLIMITED
-                            : slowBytesPerSecond + (long) (FILED_PER_WRITTEN * writtenPerSecond));
+        long now = nanos.getAsLong();
+        long elapsed = now - countedSinceNanos;
+        if (elapsed >= INTERVAL_NANOS) {
+            writtenPerSecond = (long) (writtenBytes * 1e9 / elapsed);
             writtenBytes = 0;
-            fittedNanos = now;
+            countedSinceNanos = now;
+            fit();
         }
+    }
+
+    private synchronized void fit() {
+        if (!closed) {
+            limiter.setBytesPerSecond(bytesPerSecond());
+        }
+    }
+
+    private long bytesPerSecond() {
+        if (waiting > 0 || freeSpace.isScarce()) {
+            return UNLIMITED;
+        }
+        return slow
+                ? slowBytesPerSecond + SLOWLY_FILED_PER_WRITTEN * writtenPerSecond
+                : BASE_BYTES_PER_SECOND + FILED_PER_WRITTEN * writtenPerSecond;
     }
 
     /** How long to move so many bytes shall take, if nobody waits for it. */
@@ -79,7 +106,8 @@ public final class BackgroundRate implements AutoCloseable {
     }
 
     @Override
-    public void close() {
+    public synchronized void close() {
+        closed = true;
         limiter.close();
     }
 }

@@ -216,9 +216,7 @@ public final class ColumnFamily implements AutoCloseable {
 
     /** Applies a batch, whole or not at all; durable only after {@link #flush}. */
     public void write(WriteBatch batch) {
-        if (rate.isSlow()) {
-            rate.written(batch.getDataSize());
-        }
+        rate.written(batch.getDataSize());
         change(
                 "write",
                 (openDb, openHandle) -> {
@@ -380,8 +378,6 @@ public final class ColumnFamily implements AutoCloseable {
                 compaction.setCanceled(true);
             }
         }
-        // What cannot be cancelled.
-        rate.hurry();
     }
 
     public BackgroundRate rate() {
@@ -403,7 +399,10 @@ public final class ColumnFamily implements AutoCloseable {
     @Override
     public void close() {
         cancelCompaction();
+        // What cannot be cancelled.
+        rate.hurry();
         lock.writeLock().lock();
+        rate.endHurry();
         try {
             if (closed) {
                 return;

@@ -22,7 +22,7 @@ public final class TestFamily implements AutoCloseable {
         RocksLibrary.load();
         UnreadableFamilies unreadable = new UnreadableFamilies(dir);
         freeSpace = TestDisks.of(dir, () -> Long.MAX_VALUE, 0, 0);
-        rate = new BackgroundRate(1 << 20, freeSpace);
+        rate = new BackgroundRate(1 << 20, freeSpace, System::nanoTime);
         options = new Options().setCreateIfMissing(true);
         db = RocksDB.open(options, dir.toString());
         failures =
