@@ -1,6 +1,7 @@
 package io.mirach.raft;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -18,6 +19,17 @@ public interface LogSegment {
      * @return false if the log has dropped the segment, or the name stands for something else
      */
     boolean keepAs(Path name) throws IOException;
+
+    /**
+     * Confirms the place of data in an entry that is being applied, by checksums of what was
+     * written there. It finds a wrong place, not damage. Never waits for the disk.
+     *
+     * @param data borrowed; its position stays
+     * @return false also if only the file can tell
+     */
+    default boolean isKnownToHave(long offsetBytes, ByteBuffer data) {
+        return false;
+    }
 
     /**
      * Gives segments back to the log, which deletes them or writes over them; any that were kept of

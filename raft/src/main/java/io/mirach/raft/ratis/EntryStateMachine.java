@@ -5,6 +5,7 @@ import io.mirach.raft.LogPosition;
 import io.mirach.raft.ReplicatedStateMachine;
 import io.mirach.raft.StateDamagedException;
 import io.mirach.raft.ratis.disk.NamedSegment;
+import io.mirach.raft.ratis.disk.UncachedWrites;
 import io.mirach.raft.ratis.peer.PeerAppender;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -100,6 +101,7 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
     private final Object durableLock = new Object();
     private boolean closed; // Guarded by checkpointLock.
     private volatile Path logDirectory;
+    private volatile Optional<UncachedWrites> uncached = Optional.empty();
     // Under Ratis's lock of the division.
     private boolean installing;
     private volatile TermIndex applied;
@@ -128,6 +130,12 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
         stateMachine.opened(NamedSegment.of(logDirectory));
         run();
         listener.initializing(server, storage);
+        uncached =
+                Optional.of(
+                        UncachedWrites.allow(
+                                logDirectory,
+                                server.getDivision(groupId).getInfo()::isLeader,
+                                () -> applied.getIndex()));
     }
 
     private void run() {
@@ -424,6 +432,7 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
                 return;
             }
             closed = true;
+            uncached.ifPresent(UncachedWrites::close);
             stateMachine.close();
         }
     }

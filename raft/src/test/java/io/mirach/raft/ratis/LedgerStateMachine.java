@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
 /**
@@ -38,6 +39,7 @@ final class LedgerStateMachine implements ReplicatedStateMachine<LedgerStateMach
     private final boolean keeps;
     private final List<String> commands = new ArrayList<>(); // Guarded by this.
     private final List<RoleChange> roles = new CopyOnWriteArrayList<>();
+    private final AtomicInteger confirmedPlaces = new AtomicInteger();
     private LogPosition base = LogPosition.NONE;
     private LogPosition imported; // null if there is none
     private LogPosition durable = LogPosition.NONE;
@@ -126,6 +128,11 @@ final class LedgerStateMachine implements ReplicatedStateMachine<LedgerStateMach
         return apply(position, batch);
     }
 
+    /** Of how many commands the log knew the place without reading. */
+    int confirmedPlaces() {
+        return confirmedPlaces.get();
+    }
+
     private void requireThere(EntryPlace place, List<ByteBuf> batch) {
         Path name = file.resolveSibling(file.getFileName() + ".segment");
         try {
@@ -133,6 +140,10 @@ final class LedgerStateMachine implements ReplicatedStateMachine<LedgerStateMach
                 try (FileChannel segment = FileChannel.open(name)) {
                     for (int i = 0; i < batch.size(); i++) {
                         ByteBuffer found = ByteBuffer.allocate(batch.get(i).readableBytes());
+                        if (place.segment()
+                                .isKnownToHave(place.offsetBytes(i), batch.get(i).nioBuffer())) {
+                            confirmedPlaces.incrementAndGet();
+                        }
                         segment.read(found, place.offsetBytes(i));
                         if (!batch.get(i).equals(Unpooled.wrappedBuffer(found.flip()))) {
                             throw new IllegalStateException("command " + i + " is not at " + place);

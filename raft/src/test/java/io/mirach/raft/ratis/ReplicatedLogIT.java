@@ -83,6 +83,20 @@ class ReplicatedLogIT {
         log = leader.log(group);
     }
 
+    @Test
+    void followersConfirmThePlaceOfALargeCommandWithoutReadingIt() {
+        get(log.propose(command("no two sectors in a row are alike".repeat(1000))));
+
+        await().atMost(TestCluster.PATIENCE)
+                .until(
+                        () ->
+                                cluster.followers(group).stream()
+                                        .anyMatch(
+                                                node ->
+                                                        node.machine(group).confirmedPlaces()
+                                                                == 1));
+    }
+
     /** So that the cluster notices a disk that is slow only with the state. */
     @Test
     void hostTellsHowLongAnEntryHasBeenApplied() {

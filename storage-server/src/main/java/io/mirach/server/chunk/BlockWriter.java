@@ -211,7 +211,7 @@ final class BlockWriter {
         int index = write.data().readerIndex() + (int) ((firstWhole << Block.SHIFT) - offsetBytes);
         int crc = write.crcs()[(int) (firstWhole - Block.indexOf(offsetBytes))];
         // All replicas compute it alike, so a mistake would cost every copy. It takes a look.
-        if (!store.isLogged(place.segment(), place.offsetOf(index), crc)) {
+        if (!place.confirmed() && !store.isLogged(place.segment(), place.offsetOf(index), crc)) {
             LOG.error(
                     "Entry {} of group {} does not lie in the log where it should, and is stored anew",
                     logIndex,

@@ -12,10 +12,11 @@ import java.util.function.Supplier;
  *
  * @param segment that the store keeps
  * @param offset there of what is at {@code index} of the data's buffer
+ * @param confirmed whether the log remembers that it wrote the data there
  */
-record DataPlace(long segment, long offset, int index) {
+record DataPlace(long segment, long offset, int index, boolean confirmed) {
     /** The data is to be stored. */
-    static final DataPlace NONE = new DataPlace(-1, -1, -1);
+    static final DataPlace NONE = new DataPlace(-1, -1, -1, false);
 
     // What is smaller is cheaper to store once more than to look after: it is overwritten soon, in
     // pieces, and holds on to a whole segment until then.
@@ -50,15 +51,20 @@ record DataPlace(long segment, long offset, int index) {
             }
             return entry.get()
                     .filter(place -> store.keep(place.segment()))
-                    .map(
-                            place ->
-                                    new DataPlace(
-                                            place.segment().number(),
-                                            place.offsetBytes(command)
-                                                    + commands.get(command).readableBytes()
-                                                    - bytes,
-                                            data.readerIndex()))
+                    .map(place -> in(place, command, data))
                     .orElse(NONE);
+        }
+
+        private DataPlace in(EntryPlace place, int command, ByteBuf data) {
+            long offset =
+                    place.offsetBytes(command)
+                            + commands.get(command).readableBytes()
+                            - data.readableBytes();
+            return new DataPlace(
+                    place.segment().number(),
+                    offset,
+                    data.readerIndex(),
+                    place.segment().isKnownToHave(offset, data.nioBuffer()));
         }
     }
 }

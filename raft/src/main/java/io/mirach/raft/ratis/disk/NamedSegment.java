@@ -2,6 +2,7 @@ package io.mirach.raft.ratis.disk;
 
 import io.mirach.raft.LogSegment;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
@@ -46,6 +47,11 @@ public record NamedSegment(Path directory, long number) implements LogSegment {
             }
         }
         return false;
+    }
+
+    @Override
+    public boolean isKnownToHave(long offsetBytes, ByteBuffer data) {
+        return UncachedWrites.wrote(this, offsetBytes, data);
     }
 
     @Override

@@ -16,7 +16,8 @@ import java.util.zip.CRC32C;
  * <p>Behind {@link RecycledSegments#SEGMENT_BYTES} of log the file has room for two such tables:
  * what it had when it was recycled is still to be known while what it has now is written. A table
  * is the checksums as big-endian integers, and a page that begins with a mark, the number of the
- * use, whether the file was recycled since, and the checksum of all that. Not thread-safe.
+ * use, whether the file was recycled since, and the checksum of all that. Not thread-safe, but for
+ * {@link #isAppendedAt}.
  */
 public final class SectorSums {
     static final int SECTOR_BYTES = 512;
@@ -167,6 +168,41 @@ public final class SectorSums {
             }
             rest.limit(end);
         }
+    }
+
+    /**
+     * Whether {@code data} was appended at that offset, going by the sectors that it fills. Any
+     * thread may ask that has seen the data synced.
+     */
+    boolean isAppendedAt(long offsetBytes, ByteBuffer data) {
+        long first = (offsetBytes + SECTOR_BYTES - 1) / SECTOR_BYTES;
+        long end = (offsetBytes + data.remaining()) / SECTOR_BYTES;
+        if (offsetBytes < 0 || end - first < PAGE_SECTORS || end > fullSectors) {
+            return false;
+        }
+        CRC32C check = new CRC32C();
+        // Sectors that are all alike would match at other offsets too.
+        int differing = 0;
+        int previous = table.getInt((int) first * Integer.BYTES);
+        for (int sector = (int) first; sector < end && differing < PAGE_SECTORS; sector++) {
+            int from = data.position() + sector * SECTOR_BYTES - (int) offsetBytes;
+            check.reset();
+            check.update(data.slice(from, SECTOR_BYTES));
+            int sum = (int) check.getValue();
+            if (sum != table.getInt(sector * Integer.BYTES)) {
+                return false;
+            }
+            differing += sum == previous ? 0 : 1;
+            previous = sum;
+        }
+        return differing > 0 || isUniform(data);
+    }
+
+    /** Whether all sectors are alike also at the edges, of which no checksum is known. */
+    private static boolean isUniform(ByteBuffer data) {
+        int rest = data.remaining() - SECTOR_BYTES;
+        return data.slice(data.position(), rest)
+                .equals(data.slice(data.position() + SECTOR_BYTES, rest));
     }
 
     /**

@@ -2,12 +2,14 @@ package org.apache.ratis.server.raftlog.segmented;
 
 import io.mirach.raft.ratis.disk.RecycledSegments;
 import io.mirach.raft.ratis.disk.SectorSums;
+import io.mirach.raft.ratis.disk.UncachedWrites;
 import java.io.Closeable;
 import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.StandardOpenOption;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
@@ -23,15 +25,20 @@ import org.apache.ratis.util.function.CheckedConsumer;
  *
  * <p>A new segment is written over a recycled one if there is one ({@link RecycledSegments}). There
  * the rest of each page is zero behind what was written last, and the pages behind it have what
- * they had before. Not thread-safe.
+ * they had before.
+ *
+ * <p>A follower writes past the page cache ({@link UncachedWrites}). That takes whole pages, so the
+ * last one stays in the buffer until it is full. Not thread-safe.
  */
 class BufferedWriteChannel implements Closeable {
     // Of zeroes, which are also written to the disk if a sync comes before what replaces them.
     private static final long LARGE_BYTES = 64 << 10;
-    private static final int PAGE_BYTES = 4096;
+    private static final int PAGE_BYTES = UncachedWrites.PAGE_BYTES;
+    private static final byte[] ZEROES = new byte[PAGE_BYTES];
 
     private final File file;
     private final FileChannel channel;
+    private final Optional<FileChannel> uncached;
     // Always has room for the rest of a page.
     private final ByteBuffer buffer;
     private final boolean recycled;
@@ -42,13 +49,21 @@ class BufferedWriteChannel implements Closeable {
     // Known here, so that no write has to ask the system.
     private long position;
     private long size;
+    // At the beginning of the buffer: what is in the file already, and is written once more.
+    private int repeatedBytes;
 
     private BufferedWriteChannel(
-            File file, FileChannel channel, ByteBuffer buffer, boolean recycled, SectorSums sums)
+            File file,
+            FileChannel channel,
+            Optional<FileChannel> uncached,
+            ByteBuffer buffer,
+            boolean recycled,
+            SectorSums sums)
             throws IOException {
         this.file = file;
         this.channel = channel;
-        this.buffer = buffer;
+        this.uncached = uncached;
+        this.buffer = uncached.isPresent() ? buffer.alignedSlice(PAGE_BYTES) : buffer;
         this.recycled = recycled;
         this.sums = sums;
         this.size = recycled ? RecycledSegments.SEGMENT_BYTES : channel.size();
@@ -73,14 +88,16 @@ class BufferedWriteChannel implements Closeable {
             sums = SectorSums.ofZeroes();
             recycled = false;
         }
-        return new BufferedWriteChannel(file, channel, buffer, recycled, sums);
+        Optional<FileChannel> uncached =
+                append ? Optional.empty() : UncachedWrites.open(file.toPath(), sums);
+        return new BufferedWriteChannel(file, channel, uncached, buffer, recycled, sums);
     }
 
     /** Has the file made longer, if what is about to be written is small and does not fit in. */
     void preallocateIfNecessary(
             long bytes, CheckedBiFunction<FileChannel, Long, Long, IOException> preallocate)
             throws IOException {
-        long outstanding = buffer.position() + bytes;
+        long outstanding = unwrittenBytes() + bytes;
         boolean isHeader = position == 0 && buffer.position() == 0;
         if (bytes < LARGE_BYTES && !isHeader && position + outstanding > size) {
             preallocate.apply(channel, outstanding);
@@ -91,7 +108,7 @@ class BufferedWriteChannel implements Closeable {
     /** Has so many bytes put into the buffer; what is in it goes to the file if they do not fit. */
     void writeToBuffer(int bytes, CheckedConsumer<ByteBuffer, IOException> writer)
             throws IOException {
-        if (bytes > buffer.capacity() - PAGE_BYTES) {
+        if (bytes > buffer.capacity() - 2 * PAGE_BYTES) {
             throw new IOException(
                     "an entry of " + bytes + " bytes for a buffer of " + buffer.capacity());
         }
@@ -114,29 +131,35 @@ class BufferedWriteChannel implements Closeable {
         synced = recycled;
     }
 
+    private int unwrittenBytes() {
+        return buffer.position() - repeatedBytes;
+    }
+
     private void writeBuffered() throws IOException {
-        if (buffer.position() == 0) {
+        if (unwrittenBytes() == 0) {
             return;
         }
         begin();
         synced = false;
-        long end = position + buffer.position();
+        long end = position + unwrittenBytes();
         if (sums != null) {
-            sums.append(buffer.duplicate().flip());
+            sums.append(buffer.slice(repeatedBytes, unwrittenBytes()));
         }
-        if (recycled) {
-            if (end > size) {
-                throw new IOException(file + " has no room for an entry that ends at " + end);
-            }
-            for (long at = end; at % PAGE_BYTES != 0; at++) {
-                buffer.put((byte) 0);
-            }
+        if (recycled && end > size) {
+            throw new IOException(file + " has no room for an entry that ends at " + end);
+        }
+        int filled = buffer.position();
+        if (recycled || uncached.isPresent()) {
+            buffer.put(ZEROES, 0, Math.floorMod(-end, PAGE_BYTES));
         }
         buffer.flip();
         while (buffer.hasRemaining()) {
-            position += channel.write(buffer, position);
+            uncached.orElse(channel).write(buffer, end - filled + buffer.position());
         }
-        buffer.clear();
+        repeatedBytes = uncached.isPresent() ? filled % PAGE_BYTES : 0;
+        buffer.clear()
+                .put(0, buffer, filled - repeatedBytes, repeatedBytes)
+                .position(repeatedBytes);
         position = end;
         size = Math.max(size, end);
         uncertain = false;
@@ -185,7 +208,8 @@ class BufferedWriteChannel implements Closeable {
     @Override
     public void close() throws IOException {
         if (channel.isOpen()) {
-            try (channel) {
+            try (channel;
+                    FileChannel unused = uncached.orElse(null)) {
                 if (uncertain) {
                     return; // As after a kill: the next start finds out what there is.
                 }
