@@ -56,6 +56,9 @@ public final class NbdServer {
     /** A host that starts connects all of its disks at once. */
     private static final int BACKLOG = 4096;
 
+    // Unlike TCP's, this buffer never grows, and by default it holds less than two large replies.
+    private static final int UNIX_SEND_BYTES = 512 << 10;
+
     private final ExportCatalog catalog;
     private final NbdLimits limits;
     private final MemoryBudget budget;
@@ -165,6 +168,8 @@ public final class NbdServer {
             if (loops.isEpoll()) {
                 noticeDeadHosts(bootstrap);
             }
+        } else {
+            bootstrap.childOption(ChannelOption.SO_SNDBUF, UNIX_SEND_BYTES);
         }
         return bootstrap;
     }

@@ -16,8 +16,8 @@ import java.util.function.Consumer;
 public final class WriteBatch<T> {
     // Then other channels of the loop get a turn.
     private static final int MAX_PER_TURN = 256;
-    // Measured with reads at depth 32: 2 and 8 are worse.
-    private static final int MAX_HELD_ON_LOOP = 4;
+    // Measured with reads at depth 32: 4 is worse, and 16 no better.
+    private static final int MAX_HELD_ON_LOOP = 8;
 
     private final Queue<T> items = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean scheduled = new AtomicBoolean();

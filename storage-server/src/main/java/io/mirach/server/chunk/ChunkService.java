@@ -86,7 +86,9 @@ public final class ChunkService implements AutoCloseable {
         this.damageListener = damageListener;
         this.allocator = allocator;
         this.writes = new FairWrites(config.writeShareBytes(), System::nanoTime);
-        this.readers = new ReaderThreads(config.readerThreads(), config.maxQueuedReads());
+        this.readers =
+                new ReaderThreads(
+                        config.readerThreads(), config.maxQueuedReads(), System::nanoTime);
     }
 
     /** Starts to serve a group, or serves it by another log. */
@@ -308,7 +310,7 @@ public final class ChunkService implements AutoCloseable {
                 request.placementGroup(),
                 target,
                 request.strict(),
-                request.blockCount() <= config.smallReadBlocks(),
+                request.blockCount(),
                 (group, tables) -> {
                     VolumeState state = target.state(tables);
                     List<LayerId> chain = target.chain(tables, state);
@@ -343,7 +345,7 @@ public final class ChunkService implements AutoCloseable {
                 request.placementGroup(),
                 target,
                 request.strict(),
-                false,
+                Integer.MAX_VALUE,
                 (group, tables) -> {
                     VolumeState state = target.state(tables);
                     List<LayerId> chain = target.chain(tables, state);
@@ -400,11 +402,14 @@ public final class ChunkService implements AutoCloseable {
         Optional<R> run(ServedGroup group, GroupTables tables);
     }
 
+    /**
+     * @param blockCount the most that it reads
+     */
     private <R> CompletableFuture<R> onReader(
             PlacementGroupId id,
             ReadTarget target,
             boolean strict,
-            boolean small,
+            int blockCount,
             TargetRead<R> work) {
         ServedGroup group = groups.get(id);
         if (group == null) {
@@ -425,8 +430,10 @@ public final class ChunkService implements AutoCloseable {
                                         .orElseGet(() -> CompletableFuture.completedFuture(null)))
                 .thenCompose(
                         nothing ->
-                                small && Thread.currentThread() == asking
-                                        ? readers.submitSmall(() -> guarded(group, work))
+                                blockCount <= config.smallReadBlocks()
+                                                && Thread.currentThread() == asking
+                                        ? readers.submitSmall(
+                                                blockCount, () -> guarded(group, work))
                                         : readers.submit(() -> guarded(group, work)));
     }
 

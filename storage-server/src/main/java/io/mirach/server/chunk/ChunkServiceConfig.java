@@ -50,6 +50,6 @@ public record ChunkServiceConfig(
                 192 << 10,
                 Math.max(MIN_DEFAULT_READERS, Runtime.getRuntime().availableProcessors()),
                 2048,
-                4);
+                32);
     }
 }

@@ -14,8 +14,8 @@ final class ReadPace {
     // A quick disk takes 70 us or more, memory nothing.
     private static final long WAIT_NANOS = TimeUnit.MICROSECONDS.toNanos(40);
     private static final long LONG_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
-    // Some reads wait for a processor. On a busy machine every fourth does: replies are sent by
-    // fours, and whom they wake may run first.
+    // Some reads wait for a processor. On a busy machine up to every fourth does: whom replies
+    // wake may run first.
     private static final double MOST = 0.33;
     // One may be a pause of the garbage collector. Two in a row are too many.
     private static final double LONG_COUNTS = 6;

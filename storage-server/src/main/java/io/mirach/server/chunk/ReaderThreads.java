@@ -9,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -40,11 +41,18 @@ final class ReaderThreads implements AutoCloseable {
     }
 
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
+    private static final int FEW_BLOCKS = 4;
+    // What a read of more blocks may compute; the rest counts as a wait. Scattered blocks take far
+    // longer, and are better read on several processors.
+    private static final long MAX_BUSY_NANOS = TimeUnit.MICROSECONDS.toNanos(60);
 
     private final ThreadPoolExecutor executor;
-    private final ReadPace smallReads = new ReadPace();
+    private final LongSupplier nanoTime;
+    private final ReadPace fewBlocks = new ReadPace();
+    private final ReadPace moreBlocks = new ReadPace();
 
-    ReaderThreads(int threads, int maxQueued) {
+    ReaderThreads(int threads, int maxQueued, LongSupplier nanoTime) {
+        this.nanoTime = nanoTime;
         AtomicInteger number = new AtomicInteger();
         this.executor =
                 new ThreadPoolExecutor(
@@ -83,22 +91,24 @@ final class ReaderThreads implements AutoCloseable {
      * Runs {@code work}, which is little, on this thread, or like {@link #submit} if disks are
      * slow.
      */
-    <R> CompletableFuture<R> submitSmall(Supplier<R> work) {
-        if (!smallReads.isQuick(System.nanoTime())) {
+    <R> CompletableFuture<R> submitSmall(int blockCount, Supplier<R> work) {
+        boolean few = blockCount <= FEW_BLOCKS;
+        ReadPace pace = few ? fewBlocks : moreBlocks;
+        if (!pace.isQuick(nanoTime.getAsLong())) {
             return submit(work);
         }
-        boolean inDoubt = smallReads.isInDoubt();
+        boolean inDoubt = few && pace.isInDoubt();
         // Outside of what is timed: asked for CPU time, Linux often gives another thread its turn.
         long busyBefore = inDoubt ? THREADS.getCurrentThreadCpuTime() : 0;
-        long start = System.nanoTime();
+        long start = nanoTime.getAsLong();
         try {
             return CompletableFuture.completedFuture(work.get());
         } catch (RuntimeException e) {
             return CompletableFuture.failedFuture(e);
         } finally {
-            long end = System.nanoTime();
+            long end = nanoTime.getAsLong();
             long busy = inDoubt ? THREADS.getCurrentThreadCpuTime() - busyBefore : 0;
-            smallReads.took(end - start, busy, end);
+            pace.took(end - start, few ? busy : MAX_BUSY_NANOS, end);
         }
     }
 
