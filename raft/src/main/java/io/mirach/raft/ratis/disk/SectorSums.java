@@ -195,14 +195,7 @@ public final class SectorSums {
             differing += sum == previous ? 0 : 1;
             previous = sum;
         }
-        return differing > 0 || isUniform(data);
-    }
-
-    /** Whether all sectors are alike also at the edges, of which no checksum is known. */
-    private static boolean isUniform(ByteBuffer data) {
-        int rest = data.remaining() - SECTOR_BYTES;
-        return data.slice(data.position(), rest)
-                .equals(data.slice(data.position() + SECTOR_BYTES, rest));
+        return differing > 0;
     }
 
     /**

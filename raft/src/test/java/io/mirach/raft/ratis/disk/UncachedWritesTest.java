@@ -147,6 +147,17 @@ class UncachedWritesTest {
     }
 
     @Test
+    void oneRepeatedByteIsNotConfirmedALittleBeforeItsPlace() {
+        byte[] file = new byte[2 * DATA_BYTES];
+        Arrays.fill(file, OFFSET, OFFSET + DATA_BYTES, (byte) 7);
+        SectorSums sums = SectorSums.ofZeroes();
+        sums.append(ByteBuffer.wrap(file));
+
+        assertThat(sums.isAppendedAt(OFFSET - 1, ByteBuffer.wrap(file, OFFSET, DATA_BYTES)))
+                .isFalse();
+    }
+
+    @Test
     void checksumsGoOnceTheirSegmentIsAppliedOrCutOff() throws IOException {
         write(0);
         write(1);
