@@ -318,8 +318,11 @@ final class BlockWriter {
                     value.place().offsetOf(value.index()),
                     record.isPresent(bit) || record.isZero(bit));
             pending.put(new BlockAddress(head, block), value);
-        } else {
+        } else if (value.damaged()) {
             store(head, block, value);
+        } else {
+            batch.putHeadBlock(head, block, value.crc(), value.data(), value.index());
+            pending.put(new BlockAddress(head, block), value);
         }
         record.setPresent(bit, logIndex);
         extents.changedHead(head, extent);

@@ -1,5 +1,6 @@
 package io.mirach.server.store;
 
+import io.mirach.model.Block;
 import io.mirach.model.Epoch;
 import io.mirach.model.LayerId;
 import io.mirach.model.Slot;
@@ -17,11 +18,14 @@ import io.mirach.server.store.format.LoggedRun;
 import io.mirach.server.store.format.SnapshotRecord;
 import io.mirach.server.store.format.VolumeRecord;
 import io.mirach.server.store.format.WriteWindow;
+import io.mirach.server.store.read.RecentWrites.Put;
 import io.mirach.server.store.rocks.GroupPosition;
 import io.mirach.server.store.segment.LoggedStripes;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -34,19 +38,24 @@ import org.rocksdb.WriteBatch;
  * The changes of one log entry, applied as a whole by {@link #commit}. Later changes of a key win.
  * Without a commit, nothing happens. Confined to one thread from {@link ChunkStore#begin} to {@link
  * #close}; the store stays open between them. Data that is passed in is borrowed and copied.
+ *
+ * <p>An entry that has only blocks of heads, extent records and windows goes to {@link
+ * DeferredWrites}. Any other change makes it <i>direct</i>: it goes to RocksDB, behind all that was
+ * deferred.
  */
 public final class ChunkBatch implements AutoCloseable {
-    // Holds any extent record or window.
-    private static final int RECORD_BYTES = 2048;
 
     private final ChunkStore store;
     private final ColumnFamilyHandle handle;
     private final WriteBatch batch = new WriteBatch();
     private final ByteBuffer key = ByteBuffer.allocateDirect(64);
     private final ByteBuffer value = ByteBuffer.allocateDirect(BlockValue.BYTES);
-    private final ByteBuffer recordValue = ByteBuffer.allocateDirect(RECORD_BYTES);
-    private final ByteBuf record = Unpooled.wrappedBuffer(recordValue);
+    private final ByteBuf record = Unpooled.buffer();
     private final LoggedStripes stripes;
+    private final DeferredWrites deferred;
+    // Empty once the entry is direct.
+    private final List<Put> deferrable = new ArrayList<>();
+    private boolean direct;
     private boolean reclaims;
     private long deletedBlocks;
     private long mergedAway;
@@ -54,15 +63,32 @@ public final class ChunkBatch implements AutoCloseable {
     private boolean deletesLayers;
     private final Set<Long> changedExtents = new HashSet<>();
 
-    ChunkBatch(ChunkStore store, LoggedStripes stripes, ColumnFamilyHandle handle) {
+    ChunkBatch(
+            ChunkStore store,
+            LoggedStripes stripes,
+            DeferredWrites deferred,
+            ColumnFamilyHandle handle) {
         this.store = store;
         this.handle = handle;
         this.stripes = stripes;
+        this.deferred = deferred;
     }
 
     /** Stores a block: 4096 bytes of {@code data} from {@code index}. */
     public void putBlock(LayerId layer, long block, int crc, ByteBuf data, int index) {
         putBlock(BlockValue.BLOCK, layer, block, crc, data, index);
+    }
+
+    /** The same in a volume's head, which is the first layer of every chain that has it. */
+    public void putHeadBlock(LayerId head, long block, int crc, ByteBuf data, int index) {
+        if (direct) {
+            putBlock(head, block, crc, data, index);
+            return;
+        }
+        byte[] whole = new byte[BlockValue.BYTES];
+        ByteBuffer.wrap(whole).put(BlockValue.BLOCK).putInt(crc);
+        data.getBytes(index, whole, BlockValue.HEADER_BYTES, Block.BYTES);
+        deferrable.add(new Put(ChunkKeys.block(head.value(), block), whole));
     }
 
     /** Stores what a damaged block became by a patch, marked so that it is never served. */
@@ -81,7 +107,7 @@ public final class ChunkBatch implements AutoCloseable {
     }
 
     private void putValue(LayerId layer, long block) {
-        stripes.setPlace(layer.value(), block, null);
+        stripes().setPlace(layer.value(), block, null);
         change(() -> batch.put(handle, ChunkKeys.block(key, layer.value(), block), value));
     }
 
@@ -93,10 +119,10 @@ public final class ChunkBatch implements AutoCloseable {
      */
     public void putLoggedBlock(
             LayerId layer, long block, int crc, long segment, long offset, boolean isHeld) {
-        if (isHeld && !stripes.isLogged(layer.value(), block)) {
+        if (isHeld && !stripes().isLogged(layer.value(), block)) {
             change(() -> batch.delete(handle, ChunkKeys.block(key, layer.value(), block)));
         }
-        stripes.setPlace(layer.value(), block, new LoggedBlock(crc, segment, offset));
+        stripes().setPlace(layer.value(), block, new LoggedBlock(crc, segment, offset));
     }
 
     /**
@@ -105,7 +131,7 @@ public final class ChunkBatch implements AutoCloseable {
      * @param whole its value
      */
     void moveFromLog(LayerId layer, long block, LoggedBlock place, byte[] whole) {
-        if (place.equals(stripes.place(layer.value(), block))) {
+        if (place.equals(stripes().place(layer.value(), block))) {
             value.clear().put(whole).flip();
             putValue(layer, block);
         }
@@ -126,7 +152,7 @@ public final class ChunkBatch implements AutoCloseable {
     }
 
     public void deleteBlock(LayerId layer, long block) {
-        stripes.setPlace(layer.value(), block, null);
+        stripes().setPlace(layer.value(), block, null);
         change(() -> batch.delete(handle, ChunkKeys.block(key, layer.value(), block)));
         deletedBlocks++;
     }
@@ -134,7 +160,7 @@ public final class ChunkBatch implements AutoCloseable {
     /** Deletes many blocks by one record: cheap to write, at some cost to reads until compacted. */
     public void deleteBlocks(LayerId layer, long firstBlock, long endBlock) {
         for (long block = firstBlock; block < endBlock; block++) {
-            stripes.setPlace(layer.value(), block, null);
+            stripes().setPlace(layer.value(), block, null);
         }
         deleteValues(layer, firstBlock, endBlock);
         deletedBlocks += endBlock - firstBlock;
@@ -155,6 +181,7 @@ public final class ChunkBatch implements AutoCloseable {
 
     /** The same, of a layer that may be sealed: where its blocks are is remembered by readers. */
     public void changesSealed(long extent) {
+        makeDirect();
         changedExtents.add(extent);
     }
 
@@ -239,7 +266,7 @@ public final class ChunkBatch implements AutoCloseable {
     /** The same, of a layer of which only records are left: their space comes back by itself. */
     public void deleteEmptiedLayer(LayerId layer) {
         long id = layer.value();
-        stripes.forget(id);
+        stripes().forget(id);
         deleteValues(layer, 0, -1L);
         change(
                 () -> {
@@ -255,11 +282,13 @@ public final class ChunkBatch implements AutoCloseable {
         if (store.deleted().isNews(layer)) {
             reclaim(layer);
         }
+        makeDirect();
         mergedAway += blocks;
     }
 
     /** No more blocks are merged for now, so their space is worth looking for, if it is much. */
     public void mergeEnds() {
+        makeDirect();
         mergeEnds = true;
     }
 
@@ -270,7 +299,7 @@ public final class ChunkBatch implements AutoCloseable {
     /** Stores what another replica holds of a block. */
     public void putCopy(BlockCopy copy) {
         byte[] blockKey = ChunkKeys.block(copy.layer().value(), copy.block());
-        stripes.setPlace(copy.layer().value(), copy.block(), null);
+        stripes().setPlace(copy.layer().value(), copy.block(), null);
         if (copy.isAbsent()) {
             change(() -> batch.delete(handle, blockKey));
         } else {
@@ -290,6 +319,11 @@ public final class ChunkBatch implements AutoCloseable {
 
     /** Applies everything, together with the position of the entry that says so. */
     public void commit(LogPosition position) {
+        if (!deferrable.isEmpty()) {
+            deferred.commit(deferrable, position);
+            store.drainIfMuch();
+            return;
+        }
         change(() -> stripes.addTo(batch, handle));
         change(() -> batch.put(handle, ChunkKeys.position(), GroupPosition.encode(position)));
         changingSealed(() -> store.commit(batch, position));
@@ -307,7 +341,11 @@ public final class ChunkBatch implements AutoCloseable {
     @Override
     public void close() {
         batch.clear();
-        stripes.end();
+        if (deferred.isEmpty()) { // Otherwise they are prepared for the drain.
+            stripes.end();
+        }
+        deferrable.clear();
+        direct = false;
         reclaims = false;
         deletedBlocks = 0;
         mergedAway = 0;
@@ -317,23 +355,44 @@ public final class ChunkBatch implements AutoCloseable {
         store.end();
     }
 
+    /** Gives RocksDB what earlier entries deferred. The entry under way, if any, is not changed. */
+    void drain() {
+        deferred.drain(batch);
+    }
+
     void closeForGood() {
         batch.close();
     }
 
     private void putRecord(byte[] recordKey, Consumer<ByteBuf> encoder) {
-        key.clear().put(recordKey).flip();
-        encoder.accept(record.clear());
-        recordValue.clear().limit(record.readableBytes());
-        change(() -> batch.put(handle, key, recordValue));
+        if (deferrable.isEmpty()) {
+            putTable(recordKey, encoder);
+        } else {
+            deferrable.add(new Put(recordKey, encoded(encoder)));
+        }
     }
 
     private void putTable(byte[] recordKey, Consumer<ByteBuf> encoder) {
-        ByteBuf out = Unpooled.buffer();
-        encoder.accept(out);
-        byte[] encoded = new byte[out.readableBytes()];
-        out.readBytes(encoded);
-        change(() -> batch.put(handle, recordKey, encoded));
+        change(() -> batch.put(handle, recordKey, encoded(encoder)));
+    }
+
+    private byte[] encoded(Consumer<ByteBuf> encoder) {
+        encoder.accept(record.clear());
+        return ByteBufUtil.getBytes(record);
+    }
+
+    private LoggedStripes stripes() {
+        makeDirect();
+        return stripes;
+    }
+
+    private void makeDirect() {
+        if (!direct) {
+            drain();
+            direct = true;
+            change(() -> deferred.addTo(batch, deferrable));
+            deferrable.clear();
+        }
     }
 
     /** Readers that know where blocks of sealed layers are must not rely on it any more. */
@@ -358,7 +417,8 @@ public final class ChunkBatch implements AutoCloseable {
         void run() throws RocksDBException;
     }
 
-    private static void change(Change change) {
+    private void change(Change change) {
+        makeDirect();
         try {
             change.run();
         } catch (RocksDBException e) {

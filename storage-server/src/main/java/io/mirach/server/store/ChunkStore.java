@@ -29,6 +29,7 @@ import io.mirach.server.store.read.LayerOverlap;
 import io.mirach.server.store.read.LayerTree;
 import io.mirach.server.store.read.PatchReader;
 import io.mirach.server.store.read.ReaderCount;
+import io.mirach.server.store.read.RecentWrites;
 import io.mirach.server.store.read.RecordReader;
 import io.mirach.server.store.read.SealedViews;
 import io.mirach.server.store.read.StoredBlock;
@@ -54,6 +55,8 @@ import java.util.OptionalLong;
 import java.util.concurrent.locks.ReentrantLock;
 import org.rocksdb.TableProperties;
 import org.rocksdb.WriteBatch;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One replica's state of one placement group: blocks and records, changed by {@link ChunkBatch}
@@ -62,19 +65,23 @@ import org.rocksdb.WriteBatch;
  *
  * <p>Threading: {@link #begin} waits until the batch before is closed, by the thread that began it;
  * {@link #checkpoint} by one thread at a time, also during a commit; {@link #readForPatch} by who
- * holds the batch; reads by any thread. Every method may block on the disk, and throws {@link
- * StoreException} if the store failed.
+ * holds the batch; reads by any thread. Scans, copies and exports may wait for the batch under way;
+ * {@link #read} never does. Every method may block on the disk, and throws {@link StoreException}
+ * if the store failed.
  */
 public final class ChunkStore implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ChunkStore.class);
     private static final int VIEWS_KEPT = 2048;
 
     private final ColumnFamily family;
     private final GroupPosition position;
+    private final StoreMemory memory;
     private final FreeSpace freeSpace;
     private final GarbageCollection garbage;
     private final KeptSegments segments;
     private final SegmentCleaner cleaner;
     private final SealedViews views = new SealedViews(VIEWS_KEPT);
+    private final RecentWrites recent = new RecentWrites();
     private final RecordReader records;
     private final ChainReader reader;
     private final BlockCopies copies;
@@ -93,7 +100,9 @@ public final class ChunkStore implements AutoCloseable {
             SegmentFiles files,
             StripeRecords stripeRecords,
             SpaceReclaimer reclaimer,
-            FreeSpace freeSpace) {
+            FreeSpace freeSpace,
+            StoreMemory memory) {
+        this.memory = memory;
         this.family = family;
         this.freeSpace = freeSpace;
         this.garbage = new GarbageCollection(family, freeSpace);
@@ -106,12 +115,23 @@ public final class ChunkStore implements AutoCloseable {
         this.cleaner =
                 new SegmentCleaner(
                         family, files, segments, stripes, this::moveFromLog, reclaimer, freeSpace);
-        this.records = new RecordReader(family);
-        this.reader = new ChainReader(family, views, stripes, segments);
+        this.records = new RecordReader(family, recent);
+        this.reader = new ChainReader(family, recent, views, stripes, segments);
         this.copies = new BlockCopies(family, segments);
         this.patches = new PatchReader(family, stripes, segments);
-        this.batch = family.call("begin", (db, handle) -> new ChunkBatch(this, stripes, handle));
+        this.batch =
+                family.call(
+                        "begin",
+                        (db, handle) ->
+                                new ChunkBatch(
+                                        this,
+                                        stripes,
+                                        new DeferredWrites(
+                                                family, handle, position, stripes, recent),
+                                        handle));
         this.deleted = new DeletedBlocks(family, reclaimer, freeSpace, garbage, cleaner);
+        memory.storeOpened();
+        family.beforeClose(this::beforeClose);
     }
 
     /** The position of the newest commit; {@link LogPosition#NONE} in a new store. */
@@ -136,7 +156,14 @@ public final class ChunkStore implements AutoCloseable {
 
     /** The same with another way to make links to segments durable. */
     LogPosition checkpoint(Runnable links) {
-        LogPosition durable = cleaner.aroundFlush(() -> position.checkpoint(links));
+        LogPosition durable =
+                cleaner.aroundFlush(
+                        () ->
+                                position.checkpoint(
+                                        () -> {
+                                            drain();
+                                            links.run();
+                                        }));
         garbage.adjust();
         deleted.cleanSegmentsSoon();
         return durable;
@@ -209,6 +236,37 @@ public final class ChunkStore implements AutoCloseable {
         position.commit(changes, newPosition, changes.getDataSize());
     }
 
+    /**
+     * For whoever reads RocksDB alone: it has all that was committed before. May wait for a batch.
+     */
+    private void drain() {
+        if (recent.isEmpty()) {
+            return;
+        }
+        ChunkBatch held = begin();
+        try {
+            held.drain();
+        } finally {
+            // Not closed: this thread may be in the middle of an entry.
+            end();
+        }
+    }
+
+    void drainIfMuch() {
+        if (recent.bytes() >= memory.deferredBytesPerStore()) {
+            drain();
+        }
+    }
+
+    private void beforeClose() {
+        memory.storeClosed();
+        try {
+            drain();
+        } catch (StoreException e) {
+            LOG.warn("The last writes of {} are only in its log: {}", family.name(), e.toString());
+        }
+    }
+
     void commitRepair(WriteBatch changes) {
         family.write(changes);
     }
@@ -251,6 +309,7 @@ public final class ChunkStore implements AutoCloseable {
      * @param max how many to look for
      */
     public List<Long> extents(LayerId layer, long from, int max) {
+        drain();
         return records.extents(layer, from, max);
     }
 
@@ -260,6 +319,7 @@ public final class ChunkStore implements AutoCloseable {
 
     /** The keys of a volume's windows of one epoch. */
     List<byte[]> windows(VolumeId volume, Epoch epoch) {
+        drain();
         return records.windows(volume, epoch);
     }
 
@@ -280,6 +340,7 @@ public final class ChunkStore implements AutoCloseable {
      * @param into borrowed; gets 4096 bytes from its index 0 on, unless the block is lost
      */
     public StoredBlock readForPatch(LayerId layer, long block, ByteBuf into) {
+        drain();
         return patches.read(layer, block, into);
     }
 
@@ -290,6 +351,7 @@ public final class ChunkStore implements AutoCloseable {
      * @throws DamagedBlockException if it is not intact here either
      */
     public Optional<BlockCopy> copy(LayerId layer, long block) {
+        drain();
         return copies.of(layer, block);
     }
 
@@ -318,6 +380,7 @@ public final class ChunkStore implements AutoCloseable {
      */
     public AllocatedRuns allocated(
             List<LayerId> chain, int blocksPerExtent, BlockRange range, int maxRuns) {
+        drain();
         return AllocationScan.allocated(family, chain, blocksPerExtent, range, maxRuns);
     }
 
@@ -329,6 +392,7 @@ public final class ChunkStore implements AutoCloseable {
      */
     public AllocatedRuns held(
             Collection<LayerId> layers, int blocksPerExtent, BlockRange range, int maxRuns) {
+        drain();
         return AllocationScan.held(family, List.copyOf(layers), blocksPerExtent, range, maxRuns);
     }
 
@@ -344,6 +408,7 @@ public final class ChunkStore implements AutoCloseable {
             long fromExtent,
             int maxExtents,
             LayerTree.Tally tally) {
+        drain();
         return ReaderCount.run(family, tree, blocksPerExtent, fromExtent, maxExtents, tally);
     }
 
@@ -354,11 +419,13 @@ public final class ChunkStore implements AutoCloseable {
      */
     public LayerOverlap overlap(
             LayerId lower, LayerId upper, int blocksPerExtent, long fromExtent, int maxRecords) {
+        drain();
         return LayerOverlap.of(family, lower, upper, blocksPerExtent, fromExtent, maxRecords);
     }
 
     /** The state as it is now, to be read by another replica. */
     public StateExport export() {
+        drain();
         return new StateExport(family, segments);
     }
 

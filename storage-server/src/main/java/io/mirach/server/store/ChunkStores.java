@@ -62,7 +62,7 @@ public final class ChunkStores implements AutoCloseable {
     private final StripeRecords stripeRecords = new StripeRecords();
     private final UnreadableFamilies unreadable;
     private final BackgroundFailures failures;
-    private final boolean flushOnClose;
+    private final StoreMemory memory;
     // Under this.
     private GroupFamilies families;
     private final Map<UUID, StateImport> imports = new HashMap<>();
@@ -74,7 +74,7 @@ public final class ChunkStores implements AutoCloseable {
     private ChunkStores(
             Path dir, StoreMemory memory, FreeSpace freeSpace, StoreFailureListener failureListener)
             throws RocksDBException, IOException {
-        this.flushOnClose = memory.config().flushOnClose();
+        this.memory = memory;
         this.dir = dir;
         this.freeSpace = freeSpace;
         this.rate =
@@ -172,7 +172,7 @@ public final class ChunkStores implements AutoCloseable {
                 throw new StoreException(
                         dir + " has large writes that only an unreleased build can read");
             }
-            return new ChunkStore(family, segments, stripeRecords, reclaimer, freeSpace);
+            return new ChunkStore(family, segments, stripeRecords, reclaimer, freeSpace, memory);
         } catch (RuntimeException e) {
             family.close();
             throw e;
@@ -371,7 +371,7 @@ public final class ChunkStores implements AutoCloseable {
         segments.close();
         synchronized (this) {
             try (FlushOptions flush = new FlushOptions().setAllowWriteStall(true)) {
-                if (flushOnClose && failures.fatal().isEmpty()) {
+                if (memory.config().flushOnClose() && failures.fatal().isEmpty()) {
                     db.flush(flush, List.copyOf(handles.values()));
                 }
             } catch (RocksDBException e) {

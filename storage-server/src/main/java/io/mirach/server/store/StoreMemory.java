@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.rocksdb.Cache;
 import org.rocksdb.LRUCache;
 import org.rocksdb.WriteBufferManager;
@@ -15,12 +16,16 @@ import org.rocksdb.WriteBufferManager;
  */
 public final class StoreMemory implements AutoCloseable {
     private static final long LOOK_SECONDS = 30;
+    // A drain of so much takes some milliseconds. With a quarter of it, most of the gain is gone.
+    private static final long MAX_DEFERRED_BYTES = 4 << 20;
+    private static final long ALL_DEFERRED_BYTES = Runtime.getRuntime().maxMemory() / 16;
 
     private final StoreConfig config;
     private final Cache blockCache;
     private final Cache writeBufferAccount;
     private final WriteBufferManager writeBuffers;
     private final ScheduledExecutorService executor;
+    private final AtomicInteger openStores = new AtomicInteger();
     private boolean closed; // Under this.
 
     /** INVALID_CONFIG if RocksDB's native library cannot be loaded here. */
@@ -55,6 +60,19 @@ public final class StoreMemory implements AutoCloseable {
 
     StoreConfig config() {
         return config;
+    }
+
+    void storeOpened() {
+        openStores.incrementAndGet();
+    }
+
+    void storeClosed() {
+        openStores.decrementAndGet();
+    }
+
+    /** How much of the heap an open store may take for {@link DeferredWrites}. */
+    long deferredBytesPerStore() {
+        return Math.min(MAX_DEFERRED_BYTES, ALL_DEFERRED_BYTES / openStores.get());
     }
 
     Cache blockCache() {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.Block;
 import io.mirach.protocol.cluster.GroupOrder;
+import io.mirach.raft.LogPosition;
 import io.mirach.server.store.StoreConfigs;
 import io.mirach.server.store.format.LoggedStripe;
 import io.mirach.server.store.read.BlocksRead;
@@ -14,6 +15,7 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntConsumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -96,6 +98,8 @@ class ReadsBesideWritesTest {
         Arrays.fill(expected, 3, 5, 2);
         expected[BLOCKS + 9] = 3;
         assertEveryRangeReads(expected);
+        drain();
+        assertEveryRangeReads(expected);
         replica.restart();
         assertEveryRangeReads(expected);
     }
@@ -111,12 +115,49 @@ class ReadsBesideWritesTest {
     /** The last block of a stripe is read alone, and with its neighbours on either side. */
     @Test
     void noReadGoesBackOrSeesHalfOfAWrite() {
+        readWhile(
+                version -> {
+                    int blocks = version % 3 == 0 ? 2 : 8;
+                    write(BLOCKS - blocks, blocks, version);
+                });
+    }
+
+    @Test
+    void norDoesOneOfWhichOnlyAPartIsDeferred() {
+        readWhile(
+                version -> {
+                    write(BLOCKS - 2, 2, version);
+                    drain();
+                    write(BLOCKS - 1, 1, version);
+                });
+    }
+
+    private void drain() {
+        replica.machine.export().close();
+    }
+
+    @Test
+    void checkpointHasTheDeferredWritesThatItsPositionNames() {
+        write(0, 8, 1);
+        write(1, 1, 2);
+        LogPosition durable = replica.machine.checkpoint();
+        assertThat(durable).isEqualTo(replica.machine.appliedPosition());
+        write(2, 1, 3);
+
+        // Nothing is flushed, and the log is not applied again.
+        replica.closeStores();
+        replica.openStores();
+
+        assertThat(replica.machine.appliedPosition()).isEqualTo(durable);
+        assertThat(read(0, 3)).containsExactly(1, 2, 1);
+    }
+
+    private void readWhile(IntConsumer writer) {
         write(BLOCKS - 8, 8, 1);
         CompletableFuture<Void> reader = CompletableFuture.runAsync(this::readUntilOver);
         try {
             for (int version = 2; version <= VERSIONS && !reader.isDone(); version++) {
-                int blocks = version % 3 == 0 ? 2 : 8;
-                write(BLOCKS - blocks, blocks, version);
+                writer.accept(version);
                 acknowledged = version;
             }
         } finally {

@@ -58,7 +58,7 @@ final class BlockLayers {
             int bit = firstInExtent + i;
             if (newest.isPresent() && newest.get().isPresent(bit)) {
                 layers[i] = chain.get(0).value();
-            } else if (newest.isEmpty() || !newest.get().isZero(bit)) {
+            } else if (chain.size() > 1 && (newest.isEmpty() || !newest.get().isZero(bit))) {
                 if (older.isEmpty()) {
                     older = Optional.of(older(extent, token));
                 }

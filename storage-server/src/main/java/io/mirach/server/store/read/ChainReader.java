@@ -15,7 +15,6 @@ import io.mirach.server.store.segment.KeptSegments;
 import io.mirach.server.store.segment.LoggedStripes;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
-import io.netty.buffer.Unpooled;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -31,19 +30,25 @@ import org.rocksdb.Status;
  * Reads runs of blocks through a chain of layers. A chain of one layer needs no extent records:
  * what RocksDB does not find is a hole. With more layers the extent records say which layer has
  * each block; of all but the newest layer that is remembered ({@link SealedViews}). Records and
- * blocks are read under one snapshot. Thread-safe.
+ * blocks are read under one snapshot. {@link RecentWrites} lie on top of all that. Thread-safe.
  */
 public final class ChainReader {
     private static final long HOLE = BlockLayers.HOLE;
 
     private final ColumnFamily family;
+    private final RecentWrites recent;
     private final SealedViews views;
     private final LoggedStripes stripes;
     private final KeptSegments segments;
 
     public ChainReader(
-            ColumnFamily family, SealedViews views, LoggedStripes stripes, KeptSegments segments) {
+            ColumnFamily family,
+            RecentWrites recent,
+            SealedViews views,
+            LoggedStripes stripes,
+            KeptSegments segments) {
         this.family = family;
+        this.recent = recent;
         this.views = views;
         this.stripes = stripes;
         this.segments = segments;
@@ -66,6 +71,47 @@ public final class ChainReader {
     }
 
     private BlocksRead readNow(
+            List<LayerId> chain,
+            int blocksPerExtent,
+            long firstBlock,
+            int blockCount,
+            ByteBufAllocator allocator) {
+        while (true) {
+            RecentRun top =
+                    chain.isEmpty() ? null : recent.run(chain.get(0), firstBlock, blockCount);
+            if (top == null) {
+                return readStored(chain, blocksPerExtent, firstBlock, blockCount, allocator);
+            }
+            BlocksRead below =
+                    top.hasGaps()
+                            ? readGaps(top, chain, blocksPerExtent, allocator)
+                            : BlocksRead.holes(blockCount);
+            if (below != null) {
+                return top.over(below, allocator);
+            }
+        }
+    }
+
+    /** Null if RocksDB may have newer entries than {@code top}: a part of a write would show. */
+    private BlocksRead readGaps(
+            RecentRun top, List<LayerId> chain, int blocksPerExtent, ByteBufAllocator allocator) {
+        long token = views.token();
+        return family.callWithSnapshot(
+                "read",
+                (db, handle, atSnapshot) -> {
+                    if (!recent.isCurrent(top)) {
+                        return null;
+                    }
+                    long[] layers =
+                            new BlockLayers(db, handle, atSnapshot, chain, blocksPerExtent, views)
+                                    .locate(top.firstBlock(), top.values().length, token);
+                    top.hide(layers);
+                    return new Run(top.firstBlock(), layers, true)
+                            .read(db, handle, atSnapshot, allocator);
+                });
+    }
+
+    private BlocksRead readStored(
             List<LayerId> chain,
             int blocksPerExtent,
             long firstBlock,
@@ -121,7 +167,7 @@ public final class ChainReader {
                 ByteBufAllocator allocator)
                 throws RocksDBException {
             if (wanted.length == 0) {
-                return holes();
+                return BlocksRead.holes(layers.length);
             }
             ByteBuf values = allocator.directBuffer(wanted.length * BlockValue.BYTES);
             BlocksRead result = null;
@@ -210,7 +256,7 @@ public final class ChainReader {
                 crcs[count++] = crc;
             }
             if (count == 0) {
-                return holes();
+                return BlocksRead.holes(layers.length);
             }
             values.setIndex(BlockValue.HEADER_BYTES, BlockValue.HEADER_BYTES + count * Block.BYTES);
             return new BlocksRead(layers.length, present, Arrays.copyOf(crcs, count), values);
@@ -289,14 +335,6 @@ public final class ChainReader {
                                         + " bytes");
             }
             return true;
-        }
-
-        private BlocksRead holes() {
-            return new BlocksRead(
-                    layers.length,
-                    new long[(layers.length + Long.SIZE - 1) / Long.SIZE],
-                    new int[0],
-                    Unpooled.EMPTY_BUFFER);
         }
 
         private DamagedBlockException damaged(int index, String how) {

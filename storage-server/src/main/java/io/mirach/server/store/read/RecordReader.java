@@ -23,12 +23,17 @@ import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 
-/** Reads the tables, extents and windows of a placement group. Thread-safe; blocks on the disk. */
+/**
+ * Reads the tables, extents and windows of a placement group. Scans do not see {@link
+ * RecentWrites}. Thread-safe; blocks on the disk.
+ */
 public final class RecordReader {
     private final ColumnFamily family;
+    private final RecentWrites recent;
 
-    public RecordReader(ColumnFamily family) {
+    public RecordReader(ColumnFamily family, RecentWrites recent) {
         this.family = family;
+        this.recent = recent;
     }
 
     /** All tables, at one moment. */
@@ -130,7 +135,10 @@ public final class RecordReader {
     }
 
     private byte[] get(byte[] recordKey) {
-        return family.call("get", (db, handle) -> db.get(handle, recordKey));
+        byte[] value = recent.value(recordKey);
+        return value != null
+                ? value
+                : family.call("get", (db, handle) -> db.get(handle, recordKey));
     }
 
     /** Visits the records of a type: the fields of the key, and the value. */

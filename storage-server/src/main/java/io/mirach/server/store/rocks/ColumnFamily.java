@@ -57,6 +57,7 @@ public final class ColumnFamily implements AutoCloseable {
     // Under itself.
     private final Map<Snapshot, Held> held = new HashMap<>();
     private final Object writeLock = new Object();
+    private volatile Runnable lastCall = () -> {};
     private volatile boolean closing;
     private volatile boolean compacts = true;
     private boolean closed; // under lock
@@ -101,10 +102,7 @@ public final class ColumnFamily implements AutoCloseable {
 
     /** The same for work that writes: if the disk fails it, the process must end. */
     private <T> T change(String what, NativeCall<T> work) {
-        Optional<StoreException> fatal = failures.fatal();
-        if (fatal.isPresent()) {
-            throw new StoreException(what + " refused in " + name, fatal.get());
-        }
+        requireWritable(what);
         return run(
                 what,
                 work,
@@ -144,6 +142,14 @@ public final class ColumnFamily implements AutoCloseable {
             throw failure.apply(what + " failed in " + name, e);
         } finally {
             lock.readLock().unlock();
+        }
+    }
+
+    /** Throws if the disk has failed. */
+    public void requireWritable(String what) {
+        Optional<StoreException> fatal = failures.fatal();
+        if (fatal.isPresent()) {
+            throw new StoreException(what + " refused in " + name, fatal.get());
         }
     }
 
@@ -395,6 +401,11 @@ public final class ColumnFamily implements AutoCloseable {
         return closing;
     }
 
+    /** Has {@link #close} run a task when no other call is under way. It must not throw. */
+    public void beforeClose(Runnable task) {
+        lastCall = task;
+    }
+
     /** Waits for calls under way, but cuts compactions short. Idempotent. */
     @Override
     public void close() {
@@ -402,11 +413,11 @@ public final class ColumnFamily implements AutoCloseable {
         // What cannot be cancelled.
         rate.hurry();
         lock.writeLock().lock();
-        rate.endHurry();
         try {
             if (closed) {
                 return;
             }
+            lastCall.run();
             closed = true;
             synchronized (held) {
                 List.copyOf(held.keySet()).forEach(this::release);
@@ -415,6 +426,7 @@ public final class ColumnFamily implements AutoCloseable {
             writeOptions.close();
             flushOptions.close();
         } finally {
+            rate.endHurry();
             lock.writeLock().unlock();
         }
         unreadable.unwatch(name);

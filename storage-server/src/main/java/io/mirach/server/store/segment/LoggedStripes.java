@@ -103,10 +103,31 @@ public final class LoggedStripes {
             return;
         }
         logged.set(bit, place != null);
-        long number = LoggedStripe.number(block);
-        Change change = changes.computeIfAbsent(new Key(layer, number), key -> new Change(number));
+        Change change = change(layer, LoggedStripe.number(block));
         change.places.setPlace(block, place);
         change.changed.set((int) (block % LoggedStripe.BLOCKS));
+    }
+
+    /** Reads now what it needs to take a block's place away at any time before {@link #end}. */
+    public void prepare(long layer, long block) {
+        if (isLogged(layer, block)) {
+            long number = LoggedStripe.number(block);
+            if (!changes.containsKey(new Key(layer, number))) {
+                byte[] stored = record(layer, number);
+                change(layer, number).before = stored;
+            }
+        }
+    }
+
+    private Change change(long layer, long number) {
+        return changes.computeIfAbsent(new Key(layer, number), key -> new Change(number));
+    }
+
+    private byte[] before(long layer, long number, Change change) {
+        if (change.before == null) {
+            change.before = record(layer, number);
+        }
+        return change.before;
     }
 
     private Region region(long layer, long block) {
@@ -256,8 +277,9 @@ public final class LoggedStripes {
         for (int i = change.changed.nextClearBit(0); i < LoggedStripe.BLOCKS; ) {
             if (isLogged(stripe.layer, first + i)) {
                 if (stored == null) {
-                    change.before = record(stripe.layer, stripe.number);
-                    stored = LoggedStripe.decode(stripe.number, change.before);
+                    stored =
+                            LoggedStripe.decode(
+                                    stripe.number, before(stripe.layer, stripe.number, change));
                 }
                 places.setPlace(first + i, stored.place(first + i));
             }

@@ -1,0 +1,100 @@
+package io.mirach.server.store;
+
+import io.mirach.raft.LogPosition;
+import io.mirach.server.store.failure.StoreException;
+import io.mirach.server.store.format.BlockValue;
+import io.mirach.server.store.format.ChunkKeys;
+import io.mirach.server.store.read.RecentWrites;
+import io.mirach.server.store.read.RecentWrites.Put;
+import io.mirach.server.store.rocks.ColumnFamily;
+import io.mirach.server.store.rocks.GroupPosition;
+import io.mirach.server.store.segment.LoggedStripes;
+import java.nio.ByteBuffer;
+import java.util.List;
+import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.WriteBatch;
+
+/**
+ * Commits entries of small writes to {@link RecentWrites}, and gives RocksDB many of them at once.
+ * It then takes the keys in order, and each record only once. RocksDB always has whole entries and
+ * their position, and the log has the rest. Confined to who holds the batch.
+ */
+final class DeferredWrites {
+    private final ColumnFamily family;
+    private final ColumnFamilyHandle handle;
+    private final GroupPosition position;
+    private final LoggedStripes stripes;
+    private final RecentWrites recent;
+    private final ByteBuffer key = ByteBuffer.allocateDirect(64);
+    // Holds a block, and any extent record or window.
+    private final ByteBuffer value = ByteBuffer.allocateDirect(BlockValue.BYTES);
+
+    DeferredWrites(
+            ColumnFamily family,
+            ColumnFamilyHandle handle,
+            GroupPosition position,
+            LoggedStripes stripes,
+            RecentWrites recent) {
+        this.family = family;
+        this.handle = handle;
+        this.position = position;
+        this.stripes = stripes;
+        this.recent = recent;
+    }
+
+    /** Applies an entry, whole or not at all. */
+    void commit(List<Put> entry, LogPosition newPosition) {
+        family.requireWritable("write");
+        long bytes = 0;
+        for (Put put : entry) {
+            if (ChunkKeys.isBlock(put.key())) {
+                // What cannot be read must stop this entry, and not a later checkpoint.
+                stripes.prepare(ChunkKeys.layerOf(put.key()), ChunkKeys.blockOf(put.key()));
+            }
+            bytes += put.key().length + put.value().length;
+        }
+        position.commit(() -> recent.add(entry), newPosition, bytes);
+    }
+
+    boolean isEmpty() {
+        return recent.isEmpty();
+    }
+
+    /**
+     * Gives RocksDB all that is committed.
+     *
+     * @param batch borrowed; empty before and after, unless nothing is deferred
+     */
+    void drain(WriteBatch batch) {
+        if (isEmpty()) {
+            return;
+        }
+        try {
+            batch.put(handle, ChunkKeys.position(), GroupPosition.encode(position.applied()));
+            addTo(batch, recent.beginDrain());
+            stripes.addTo(batch, handle);
+            family.write(batch);
+            stripes.committed();
+            recent.clear();
+        } catch (RocksDBException e) {
+            throw new StoreException("cannot build a batch", e);
+        } finally {
+            batch.clear();
+            stripes.end();
+        }
+    }
+
+    /** Adds changes to a batch. Its blocks lose their places in the log. */
+    void addTo(WriteBatch batch, List<Put> puts) throws RocksDBException {
+        for (Put put : puts) {
+            if (ChunkKeys.isBlock(put.key())) {
+                stripes.setPlace(ChunkKeys.layerOf(put.key()), ChunkKeys.blockOf(put.key()), null);
+            }
+            batch.put(
+                    handle,
+                    key.clear().put(put.key()).flip(),
+                    value.clear().put(put.value()).flip());
+        }
+    }
+}
