@@ -76,6 +76,7 @@ public final class InProcessCluster implements AutoCloseable {
         StoreConfig store =
                 new StoreConfig(
                         16 << 20,
+                        2 << 20,
                         32 << 20,
                         defaults.groupWriteBufferBytes(),
                         defaults.blobFileBytes(),

@@ -51,6 +51,7 @@ class VerifyIT {
                 config.labels(),
                 new StoreConfig(
                         store.blockCacheBytes(),
+                        store.readCacheBytes(),
                         store.writeBufferBytes(),
                         store.groupWriteBufferBytes(),
                         store.blobFileBytes(),

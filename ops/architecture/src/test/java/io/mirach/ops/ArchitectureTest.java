@@ -109,6 +109,7 @@ class ArchitectureTest {
 
     @ArchTest static final ArchRule storeFailure = partKnowsOnly(STORE, "failure");
     @ArchTest static final ArchRule storeFormat = partKnowsOnly(STORE, "format", "failure");
+    @ArchTest static final ArchRule storeCache = partKnowsOnly(STORE, "cache");
     @ArchTest static final ArchRule storeSpace = partKnowsOnly(STORE, "space");
 
     @ArchTest
@@ -124,7 +125,7 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule storeRead =
-            partKnowsOnly(STORE, "read", "segment", "rocks", "format", "failure");
+            partKnowsOnly(STORE, "read", "cache", "segment", "rocks", "format", "failure");
 
     @ArchTest
     static final ArchRule storeCopy =

@@ -44,6 +44,7 @@ import java.util.Optional;
  * endpoints: [10.0.0.2:7480]         # HTTP addresses of nodes, for when all have new addresses
  * limits:                            # all with defaults
  *   block-cache: 32MiB               # keys and indexes
+ *   read-cache: 1GiB                 # blocks that were read; without it by the machine's memory
  *   write-buffers: 128MiB            # blocks not yet in a file
  *   raft-queue: 32MiB                # per placement group: writes that wait for the log
  *   raft-log: 256MiB                 # per placement group: log kept for replicas that lag; without
@@ -88,6 +89,7 @@ public final class NodeConfigFile {
     /** The part under {@code limits}. */
     record Limits(
             String blockCache,
+            String readCache,
             String writeBuffers,
             String raftQueue,
             String raftLog,
@@ -104,7 +106,7 @@ public final class NodeConfigFile {
         static final Limits NONE =
                 new Limits(
                         null, null, null, null, null, null, null, null, null, null, null, null,
-                        null, null);
+                        null, null, null);
     }
 
     private NodeConfigFile() {}
@@ -162,6 +164,7 @@ public final class NodeConfigFile {
         StoreConfig defaults = StoreConfig.defaults();
         return new StoreConfig(
                 size("limits.block-cache", limits.blockCache(), defaults.blockCacheBytes()),
+                size("limits.read-cache", limits.readCache(), defaults.readCacheBytes()),
                 size("limits.write-buffers", limits.writeBuffers(), defaults.writeBufferBytes()),
                 defaults.groupWriteBufferBytes(),
                 defaults.blobFileBytes(),

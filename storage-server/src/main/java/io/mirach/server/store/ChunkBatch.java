@@ -6,6 +6,7 @@ import io.mirach.model.LayerId;
 import io.mirach.model.Slot;
 import io.mirach.model.VolumeId;
 import io.mirach.raft.LogPosition;
+import io.mirach.server.store.cache.CachedBlocks;
 import io.mirach.server.store.copy.BlockCopy;
 import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.format.AdmissionRecord;
@@ -52,6 +53,7 @@ public final class ChunkBatch implements AutoCloseable {
     private final ByteBuffer value = ByteBuffer.allocateDirect(BlockValue.BYTES);
     private final ByteBuf record = Unpooled.buffer();
     private final LoggedStripes stripes;
+    private final CachedBlocks cached;
     private final DeferredWrites deferred;
     // Empty once the entry is direct.
     private final List<Put> deferrable = new ArrayList<>();
@@ -66,11 +68,13 @@ public final class ChunkBatch implements AutoCloseable {
     ChunkBatch(
             ChunkStore store,
             LoggedStripes stripes,
+            CachedBlocks cached,
             DeferredWrites deferred,
             ColumnFamilyHandle handle) {
         this.store = store;
         this.handle = handle;
         this.stripes = stripes;
+        this.cached = cached;
         this.deferred = deferred;
     }
 
@@ -107,7 +111,7 @@ public final class ChunkBatch implements AutoCloseable {
     }
 
     private void putValue(LayerId layer, long block) {
-        stripes().setPlace(layer.value(), block, null);
+        replace(layer, block, null);
         change(() -> batch.put(handle, ChunkKeys.block(key, layer.value(), block), value));
     }
 
@@ -122,7 +126,7 @@ public final class ChunkBatch implements AutoCloseable {
         if (isHeld && !stripes().isLogged(layer.value(), block)) {
             change(() -> batch.delete(handle, ChunkKeys.block(key, layer.value(), block)));
         }
-        stripes().setPlace(layer.value(), block, new LoggedBlock(crc, segment, offset));
+        replace(layer, block, new LoggedBlock(crc, segment, offset));
     }
 
     /**
@@ -152,7 +156,7 @@ public final class ChunkBatch implements AutoCloseable {
     }
 
     public void deleteBlock(LayerId layer, long block) {
-        stripes().setPlace(layer.value(), block, null);
+        replace(layer, block, null);
         change(() -> batch.delete(handle, ChunkKeys.block(key, layer.value(), block)));
         deletedBlocks++;
     }
@@ -160,7 +164,7 @@ public final class ChunkBatch implements AutoCloseable {
     /** Deletes many blocks by one record: cheap to write, at some cost to reads until compacted. */
     public void deleteBlocks(LayerId layer, long firstBlock, long endBlock) {
         for (long block = firstBlock; block < endBlock; block++) {
-            stripes().setPlace(layer.value(), block, null);
+            replace(layer, block, null);
         }
         deleteValues(layer, firstBlock, endBlock);
         deletedBlocks += endBlock - firstBlock;
@@ -267,6 +271,7 @@ public final class ChunkBatch implements AutoCloseable {
     public void deleteEmptiedLayer(LayerId layer) {
         long id = layer.value();
         stripes().forget(id);
+        cached.deleting(id);
         deleteValues(layer, 0, -1L);
         change(
                 () -> {
@@ -299,7 +304,7 @@ public final class ChunkBatch implements AutoCloseable {
     /** Stores what another replica holds of a block. */
     public void putCopy(BlockCopy copy) {
         byte[] blockKey = ChunkKeys.block(copy.layer().value(), copy.block());
-        stripes().setPlace(copy.layer().value(), copy.block(), null);
+        replace(copy.layer(), copy.block(), null);
         if (copy.isAbsent()) {
             change(() -> batch.delete(handle, blockKey));
         } else {
@@ -344,6 +349,7 @@ public final class ChunkBatch implements AutoCloseable {
         if (deferred.isEmpty()) { // Otherwise they are prepared for the drain.
             stripes.end();
         }
+        cached.end();
         deferrable.clear();
         direct = false;
         reclaims = false;
@@ -379,6 +385,16 @@ public final class ChunkBatch implements AutoCloseable {
     private byte[] encoded(Consumer<ByteBuf> encoder) {
         encoder.accept(record.clear());
         return ByteBufUtil.getBytes(record);
+    }
+
+    /**
+     * Goes with every change of a block.
+     *
+     * @param place null unless it lies in the log from now on
+     */
+    private void replace(LayerId layer, long block, LoggedBlock place) {
+        stripes().setPlace(layer.value(), block, place);
+        cached.changing(layer.value(), block);
     }
 
     private LoggedStripes stripes() {

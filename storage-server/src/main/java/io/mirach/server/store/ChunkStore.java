@@ -9,6 +9,7 @@ import io.mirach.model.VolumeId;
 import io.mirach.protocol.Checksum;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.LogSegment;
+import io.mirach.server.store.cache.CachedBlocks;
 import io.mirach.server.store.copy.BlockCopies;
 import io.mirach.server.store.copy.BlockCopy;
 import io.mirach.server.store.copy.StateExport;
@@ -53,6 +54,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.locks.ReentrantLock;
+import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.TableProperties;
 import org.rocksdb.WriteBatch;
 import org.slf4j.Logger;
@@ -116,19 +118,14 @@ public final class ChunkStore implements AutoCloseable {
                 new SegmentCleaner(
                         family, files, segments, stripes, this::moveFromLog, reclaimer, freeSpace);
         this.records = new RecordReader(family, recent);
-        this.reader = new ChainReader(family, recent, views, stripes, segments);
+        CachedBlocks cached = new CachedBlocks(memory.readCache());
+        this.reader = new ChainReader(family, recent, views, stripes, cached, segments);
         this.copies = new BlockCopies(family, segments);
         this.patches = new PatchReader(family, stripes, segments);
-        this.batch =
-                family.call(
-                        "begin",
-                        (db, handle) ->
-                                new ChunkBatch(
-                                        this,
-                                        stripes,
-                                        new DeferredWrites(
-                                                family, handle, position, stripes, recent),
-                                        handle));
+        // The batch uses it only while the column family is open.
+        ColumnFamilyHandle handle = family.call("begin", (db, open) -> open);
+        var deferred = new DeferredWrites(family, handle, position, stripes, cached, recent);
+        this.batch = new ChunkBatch(this, stripes, cached, deferred, handle);
         this.deleted = new DeletedBlocks(family, reclaimer, freeSpace, garbage, cleaner);
         memory.storeOpened();
         family.beforeClose(this::beforeClose);

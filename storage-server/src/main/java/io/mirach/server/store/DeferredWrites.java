@@ -1,6 +1,7 @@
 package io.mirach.server.store;
 
 import io.mirach.raft.LogPosition;
+import io.mirach.server.store.cache.CachedBlocks;
 import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.format.BlockValue;
 import io.mirach.server.store.format.ChunkKeys;
@@ -25,6 +26,7 @@ final class DeferredWrites {
     private final ColumnFamilyHandle handle;
     private final GroupPosition position;
     private final LoggedStripes stripes;
+    private final CachedBlocks cached;
     private final RecentWrites recent;
     private final ByteBuffer key = ByteBuffer.allocateDirect(64);
     // Holds a block, and any extent record or window.
@@ -35,11 +37,13 @@ final class DeferredWrites {
             ColumnFamilyHandle handle,
             GroupPosition position,
             LoggedStripes stripes,
+            CachedBlocks cached,
             RecentWrites recent) {
         this.family = family;
         this.handle = handle;
         this.position = position;
         this.stripes = stripes;
+        this.cached = cached;
         this.recent = recent;
     }
 
@@ -82,14 +86,18 @@ final class DeferredWrites {
         } finally {
             batch.clear();
             stripes.end();
+            cached.end();
         }
     }
 
-    /** Adds changes to a batch. Its blocks lose their places in the log. */
+    /** Adds changes to a batch. Its blocks lose their places in the log and in the cache. */
     void addTo(WriteBatch batch, List<Put> puts) throws RocksDBException {
         for (Put put : puts) {
             if (ChunkKeys.isBlock(put.key())) {
-                stripes.setPlace(ChunkKeys.layerOf(put.key()), ChunkKeys.blockOf(put.key()), null);
+                long layer = ChunkKeys.layerOf(put.key());
+                long block = ChunkKeys.blockOf(put.key());
+                stripes.setPlace(layer, block, null);
+                cached.changing(layer, block);
             }
             batch.put(
                     handle,

@@ -1,11 +1,14 @@
 package io.mirach.server.store;
 
+import io.mirach.server.store.cache.ReadCache;
+
 /**
  * Settings of the stores of one process. Defaults stand in {@link #defaults}; together they take
- * about 160 MiB, since `mirach dev` runs three nodes and a gateway on one machine.
+ * about 160 MiB besides the read cache, since `mirach dev` runs three nodes and a gateway on one
+ * machine.
  *
- * @param blockCacheBytes cache of keys, indexes and filters, over all data dirs; blocks themselves
- *     are cached by the operating system
+ * @param blockCacheBytes cache of keys, indexes and filters, over all data dirs
+ * @param readCacheBytes cache of blocks that were read, over all data dirs; 0 for none
  * @param writeBufferBytes unflushed data over all column families and data dirs; beyond it the
  *     fullest column family is flushed
  * @param groupWriteBufferBytes unflushed data of one column family before it is flushed
@@ -19,6 +22,7 @@ package io.mirach.server.store;
  */
 public record StoreConfig(
         long blockCacheBytes,
+        long readCacheBytes,
         long writeBufferBytes,
         long groupWriteBufferBytes,
         long blobFileBytes,
@@ -31,6 +35,12 @@ public record StoreConfig(
     public StoreConfig {
         if (blockCacheBytes < MIB) {
             throw new IllegalArgumentException("limits.block-cache: at least 1MiB");
+        }
+        if (readCacheBytes < 0 || readCacheBytes > ReadCache.machineBytes()) {
+            throw new IllegalArgumentException(
+                    "limits.read-cache: at most the "
+                            + ReadCache.machineBytes() / MIB
+                            + "MiB that this machine has");
         }
         if (writeBufferBytes < MIB) {
             throw new IllegalArgumentException("limits.write-buffers: at least 1MiB");
@@ -55,6 +65,15 @@ public record StoreConfig(
 
     /** What a node runs with. */
     public static StoreConfig defaults() {
-        return new StoreConfig(32 * MIB, 128 * MIB, 64 * MIB, 128 * MIB, 2, 1024, 32 * MIB, true);
+        return new StoreConfig(
+                32 * MIB,
+                ReadCache.defaultBytes(),
+                128 * MIB,
+                64 * MIB,
+                128 * MIB,
+                2,
+                1024,
+                32 * MIB,
+                true);
     }
 }

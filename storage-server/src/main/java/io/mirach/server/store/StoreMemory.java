@@ -1,5 +1,6 @@
 package io.mirach.server.store;
 
+import io.mirach.server.store.cache.ReadCache;
 import io.mirach.server.store.rocks.RocksLibrary;
 import java.util.Map;
 import java.util.concurrent.Executors;
@@ -21,6 +22,7 @@ public final class StoreMemory implements AutoCloseable {
     private static final long ALL_DEFERRED_BYTES = Runtime.getRuntime().maxMemory() / 16;
 
     private final StoreConfig config;
+    private final ReadCache readCache;
     private final Cache blockCache;
     private final Cache writeBufferAccount;
     private final WriteBufferManager writeBuffers;
@@ -32,6 +34,7 @@ public final class StoreMemory implements AutoCloseable {
     public StoreMemory(StoreConfig config) {
         RocksLibrary.load();
         this.config = config;
+        this.readCache = new ReadCache(config.readCacheBytes());
         this.blockCache = new LRUCache(config.blockCacheBytes(), -1, false, 0.5);
         // The Java binding wants a cache to charge write buffers to. A cache of its own keeps a
         // burst of writes from emptying the block cache.
@@ -54,8 +57,12 @@ public final class StoreMemory implements AutoCloseable {
         return closed
                 ? Map.of()
                 : Map.of(
-                        "block_cache", blockCache.getUsage(),
-                        "write_buffers", writeBufferAccount.getUsage());
+                        "block_cache",
+                        blockCache.getUsage(),
+                        "read_cache",
+                        readCache.usedBytes(),
+                        "write_buffers",
+                        writeBufferAccount.getUsage());
     }
 
     StoreConfig config() {
@@ -73,6 +80,10 @@ public final class StoreMemory implements AutoCloseable {
     /** How much of the heap an open store may take for {@link DeferredWrites}. */
     long deferredBytesPerStore() {
         return Math.min(MAX_DEFERRED_BYTES, ALL_DEFERRED_BYTES / openStores.get());
+    }
+
+    ReadCache readCache() {
+        return readCache;
     }
 
     Cache blockCache() {
@@ -93,5 +104,6 @@ public final class StoreMemory implements AutoCloseable {
         writeBuffers.close();
         writeBufferAccount.close();
         blockCache.close();
+        readCache.close();
     }
 }

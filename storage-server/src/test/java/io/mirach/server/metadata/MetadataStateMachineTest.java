@@ -70,6 +70,7 @@ class MetadataStateMachineTest {
         StoreConfig d = StoreConfig.defaults();
         return new StoreConfig(
                 d.blockCacheBytes(),
+                d.readCacheBytes(),
                 d.writeBufferBytes(),
                 d.groupWriteBufferBytes(),
                 d.blobFileBytes(),

@@ -53,6 +53,7 @@ class NodeConfigFileTest {
                                 labels: {disk: nvme}
                                 limits:
                                   block-cache: 8MiB
+                                  read-cache: 0
                                   write-buffers: 1GiB
                                   raft-queue: 4096KiB
                                   scrub-rate: 3MiB
@@ -69,6 +70,7 @@ class NodeConfigFileTest {
         assertThat(config.rack()).isEqualTo("r");
         assertThat(config.labels()).isEqualTo(Map.of("disk", "nvme"));
         assertThat(config.store().blockCacheBytes()).isEqualTo(8 << 20);
+        assertThat(config.store().readCacheBytes()).isZero();
         assertThat(config.store().writeBufferBytes()).isEqualTo(1 << 30);
         assertThat(config.replication().queueBytes()).isEqualTo(4 << 20);
         assertThat(config.replication().scrubBytesPerSecond()).isEqualTo(3 << 20);
@@ -87,6 +89,7 @@ class NodeConfigFileTest {
             value = {
                 "zoen: z | zoen",
                 "limits: {cache: 1MiB} | cache",
+                "limits: {read-cache: 900TiB} | limits.read-cache",
                 "limits: {block-cache: lots} | limits.block-cache",
                 "limits: {threads: 0} | limits.threads",
                 "limits: {block-cache: 1KiB} | limits.block-cache",

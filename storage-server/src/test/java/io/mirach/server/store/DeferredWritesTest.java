@@ -14,7 +14,9 @@ import io.mirach.server.store.read.BlocksRead;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
+import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -54,7 +56,9 @@ class DeferredWritesTest {
     }
 
     private static ByteBuf data(int version) {
-        return Unpooled.wrappedBuffer(new byte[Block.BYTES]).setInt(0, version);
+        byte[] bytes = new byte[Block.BYTES];
+        Arrays.fill(bytes, (byte) version);
+        return Unpooled.wrappedBuffer(bytes);
     }
 
     private static void put(ChunkBatch batch, long block, int version) {
@@ -67,7 +71,7 @@ class DeferredWritesTest {
         BlocksRead read =
                 store.read(List.of(HEAD), BLOCKS_PER_EXTENT, block, 1, ByteBufAllocator.DEFAULT);
         try {
-            return read.data().isReadable() ? read.data().readInt() : 0;
+            return read.data().isReadable() ? read.data().readByte() : 0;
         } finally {
             read.data().release();
         }
@@ -143,6 +147,23 @@ class DeferredWritesTest {
 
         assertThat(store.extent(HEAD, 0, BLOCKS_PER_EXTENT).orElseThrow().isPresent(5)).isTrue();
         assertThat(store.extents(HEAD, 0, 10)).containsExactly(0L);
+    }
+
+    @Test
+    void cachedBlockNeedsNoFileUntilAWriteReplacesIt() throws IOException {
+        entry(batch -> put(batch, 0, 1));
+        store.checkpoint();
+        assertThat(version(0)).isEqualTo(1);
+
+        StoreTampering.flipABit(dir, (byte) 1);
+        assertThat(version(0)).isEqualTo(1);
+
+        entry(batch -> put(batch, 0, 2));
+        assertThat(version(0)).isEqualTo(2);
+        store.checkpoint();
+        assertThat(version(0)).isEqualTo(2);
+        entry(batch -> batch.deleteBlock(HEAD, 0));
+        assertThat(version(0)).isZero();
     }
 
     @Test

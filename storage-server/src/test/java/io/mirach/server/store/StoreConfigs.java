@@ -19,12 +19,12 @@ public final class StoreConfigs {
 
     /** Closing leaves what a killed process leaves. */
     public static StoreConfig unflushed() {
-        return new StoreConfig(4 * MIB, 16 * MIB, 8 * MIB, 4 * MIB, 2, 256, 32 * MIB, false);
+        return new StoreConfig(4 * MIB, MIB, 16 * MIB, 8 * MIB, 4 * MIB, 2, 256, 32 * MIB, false);
     }
 
     /** Closing makes everything durable. */
     public static StoreConfig flushed() {
-        return new StoreConfig(4 * MIB, 16 * MIB, 8 * MIB, 4 * MIB, 2, 256, 32 * MIB, true);
+        return new StoreConfig(4 * MIB, MIB, 16 * MIB, 8 * MIB, 4 * MIB, 2, 256, 32 * MIB, true);
     }
 
     /** How many range deletions lie in what was flushed. */

@@ -3,6 +3,7 @@ package io.mirach.server.store.read;
 import io.mirach.model.Block;
 import io.mirach.model.LayerId;
 import io.mirach.protocol.Checksum;
+import io.mirach.server.store.cache.CachedBlocks;
 import io.mirach.server.store.failure.DamagedBlockException;
 import io.mirach.server.store.failure.SegmentGoneException;
 import io.mirach.server.store.failure.StoreException;
@@ -39,6 +40,7 @@ public final class ChainReader {
     private final RecentWrites recent;
     private final SealedViews views;
     private final LoggedStripes stripes;
+    private final CachedBlocks cached;
     private final KeptSegments segments;
 
     public ChainReader(
@@ -46,11 +48,13 @@ public final class ChainReader {
             RecentWrites recent,
             SealedViews views,
             LoggedStripes stripes,
+            CachedBlocks cached,
             KeptSegments segments) {
         this.family = family;
         this.recent = recent;
         this.views = views;
         this.stripes = stripes;
+        this.cached = cached;
         this.segments = segments;
     }
 
@@ -96,6 +100,7 @@ public final class ChainReader {
     private BlocksRead readGaps(
             RecentRun top, List<LayerId> chain, int blocksPerExtent, ByteBufAllocator allocator) {
         long token = views.token();
+        long cacheToken = cached.token();
         return family.callWithSnapshot(
                 "read",
                 (db, handle, atSnapshot) -> {
@@ -106,7 +111,7 @@ public final class ChainReader {
                             new BlockLayers(db, handle, atSnapshot, chain, blocksPerExtent, views)
                                     .locate(top.firstBlock(), top.values().length, token);
                     top.hide(layers);
-                    return new Run(top.firstBlock(), layers, true)
+                    return new Run(top.firstBlock(), layers, true, cacheToken)
                             .read(db, handle, atSnapshot, allocator);
                 });
     }
@@ -117,13 +122,14 @@ public final class ChainReader {
             long firstBlock,
             int blockCount,
             ByteBufAllocator allocator) {
+        long cacheToken = cached.token();
         if (chain.size() == 1) {
             long[] layers = new long[blockCount];
             Arrays.fill(layers, chain.get(0).value());
             return family.call(
                     "read",
                     (db, handle) ->
-                            new Run(firstBlock, layers, false)
+                            new Run(firstBlock, layers, false, cacheToken)
                                     .read(db, handle, family.newest(), allocator));
         }
         long token = views.token();
@@ -133,7 +139,7 @@ public final class ChainReader {
                     long[] layers =
                             new BlockLayers(db, handle, atSnapshot, chain, blocksPerExtent, views)
                                     .locate(firstBlock, blockCount, token);
-                    return new Run(firstBlock, layers, true)
+                    return new Run(firstBlock, layers, true, cacheToken)
                             .read(db, handle, atSnapshot, allocator);
                 });
     }
@@ -144,9 +150,12 @@ public final class ChainReader {
         private final long[] layers;
         // Whether a block that is not found was announced by an extent record.
         private final boolean announced;
+        // From before the snapshot, if there is one.
+        private final long cacheToken;
         private final int[] wanted;
 
-        Run(long firstBlock, long[] layers, boolean announced) {
+        Run(long firstBlock, long[] layers, boolean announced, long cacheToken) {
+            this.cacheToken = cacheToken;
             this.firstBlock = firstBlock;
             this.layers = layers;
             this.announced = announced;
@@ -172,6 +181,10 @@ public final class ChainReader {
             ByteBuf values = allocator.directBuffer(wanted.length * BlockValue.BYTES);
             BlocksRead result = null;
             try {
+                result = fromCache(values);
+                if (result != null) {
+                    return result;
+                }
                 List<Found> found = announced ? null : remembered();
                 if (found == null) {
                     found =
@@ -186,10 +199,54 @@ public final class ChainReader {
                                     .find(values);
                 }
                 result = gather(found, values);
+                if (isWorthCaching(found)) {
+                    toCache(result);
+                }
                 return result;
             } finally {
                 if (result == null || result.data() != values) {
                     values.release();
+                }
+            }
+        }
+
+        /** Null unless the cache has all of them. */
+        private BlocksRead fromCache(ByteBuf into) {
+            long[] present = new long[(layers.length + Long.SIZE - 1) / Long.SIZE];
+            int[] crcs = new int[wanted.length];
+            for (int k = 0; k < wanted.length; k++) {
+                int i = wanted[k];
+                if (!cached.get(layers[i], firstBlock + i, into, crcs, k, cacheToken)) {
+                    return null;
+                }
+                present[i >>> 6] |= 1L << i;
+            }
+            return new BlocksRead(
+                    layers.length, present, crcs, into.writerIndex(wanted.length * Block.BYTES));
+        }
+
+        /** What lies in the log comes from the page cache at little cost. */
+        private static boolean isWorthCaching(List<Found> found) {
+            for (Found each : found) {
+                if (each.place() == null) {
+                    return true;
+                }
+            }
+            return false;
+        }
+
+        private void toCache(BlocksRead read) {
+            int k = 0;
+            for (int i : wanted) {
+                if ((read.present()[i >>> 6] & (1L << i)) != 0) {
+                    int index = read.data().readerIndex() + k * Block.BYTES;
+                    cached.offer(
+                            layers[i],
+                            firstBlock + i,
+                            read.crcs()[k++],
+                            read.data(),
+                            index,
+                            cacheToken);
                 }
             }
         }
