@@ -45,7 +45,6 @@ import org.rocksdb.WriteBatch;
  * deferred.
  */
 public final class ChunkBatch implements AutoCloseable {
-
     private final ChunkStore store;
     private final ColumnFamilyHandle handle;
     private final WriteBatch batch = new WriteBatch();
