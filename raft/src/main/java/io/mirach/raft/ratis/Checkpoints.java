@@ -8,10 +8,10 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import org.apache.ratis.server.raftlog.RaftLog;
@@ -20,10 +20,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Asks one group's state machine for checkpoints when enough bytes were applied, beside the
- * applying thread, and purges the log behind them. Thread-safe.
+ * applying thread, and purges the log behind them. Holds applying back while they lag far behind.
+ * Thread-safe.
  */
 final class Checkpoints {
     private static final Logger LOG = LoggerFactory.getLogger(Checkpoints.class);
+    // So many times the bytes that ask for a checkpoint may be applied while none ends.
+    private static final int MAX_LAG = 4;
 
     private final EntryStateMachine<?> stateMachine;
     private final ReplicaView view;
@@ -31,9 +34,10 @@ final class Checkpoints {
     private final long checkpointBytes;
     private final long retentionBytes;
     private final BiConsumer<String, Throwable> failed;
-    private final AtomicBoolean scheduled = new AtomicBoolean();
     private final Set<Pin> pins = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
+    // Done unless a checkpoint is asked for or under way. Replaced by the applying thread only.
+    private volatile CompletableFuture<Void> pending = CompletableFuture.completedFuture(null);
 
     /**
      * Log beyond what is kept, which earlier lives of this process left: it counts as applied since
@@ -81,17 +85,29 @@ final class Checkpoints {
             leftoverBytes = Math.max(0, view.logBytes() - retentionBytes);
         }
         if (stateMachine.bytesSinceCheckpoint() + leftoverBytes >= checkpointBytes
-                && scheduled.compareAndSet(false, true)) {
+                && pending.isDone()) {
+            pending = new CompletableFuture<>();
             try {
                 executor.execute(this::run);
             } catch (RejectedExecutionException e) {
-                closed = true; // The host is closing; the next start replays a little more.
+                close(); // The host is closing; the next start replays a little more.
             }
+        }
+    }
+
+    /**
+     * Blocks the applying thread until a checkpoint ends, if much waits for it. A stalled store may
+     * still apply in memory, and the log would grow until the disk is full.
+     */
+    void awaitIfOverdue() {
+        if (!closed && stateMachine.bytesSinceCheckpoint() / MAX_LAG >= checkpointBytes) {
+            pending.join();
         }
     }
 
     void close() {
         closed = true;
+        pending.complete(null);
     }
 
     private void run() {
@@ -107,7 +123,7 @@ final class Checkpoints {
                 failed.accept("A checkpoint failed", t);
             }
         } finally {
-            scheduled.set(false);
+            pending.complete(null);
         }
     }
 

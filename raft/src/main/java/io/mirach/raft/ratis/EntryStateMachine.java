@@ -64,6 +64,9 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
         /** Which of this replica's elections is the newest. */
         long election();
 
+        /** An entry is about to be applied. Called under no lock, and may block. */
+        void beforeApply();
+
         /** An entry that was formed here is applied, and its commands are not answered yet. */
         void applied(EntryBatch<?> batch, long beganNanos);
 
@@ -174,7 +177,9 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
     @Override
     public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
         LogEntryProto entry = transaction.getLogEntry();
+        applyingSinceNanos = System.nanoTime();
         try {
+            listener.beforeApply();
             synchronized (applyLock) {
                 if (entry.getIndex() > applied.getIndex()) {
                     apply(transaction, entry);
@@ -187,6 +192,8 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
         } catch (Throwable t) {
             listener.failed("Entry " + entry.getIndex() + " could not be applied", t);
             throw new IllegalStateException("entry " + entry.getIndex() + " not applied", t);
+        } finally {
+            applyingSinceNanos = NOT_APPLYING;
         }
         return DONE;
     }
@@ -202,14 +209,7 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
         LogPosition position = new LogPosition(entry.getTerm(), entry.getIndex());
         List<ByteBuf> commands =
                 EntryFormat.decode(Unpooled.wrappedBuffer(EntryBytes.of(content)).asReadOnly());
-        long beganNanos = System.nanoTime();
-        List<R> replies;
-        applyingSinceNanos = beganNanos;
-        try {
-            replies = stateMachine.apply(position, commands, () -> place(entry, commands));
-        } finally {
-            applyingSinceNanos = NOT_APPLYING;
-        }
+        List<R> replies = stateMachine.apply(position, commands, () -> place(entry, commands));
         if (replies.size() != commands.size()) {
             throw new IllegalStateException(
                     replies.size() + " replies to " + commands.size() + " commands");
@@ -218,7 +218,7 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
         long bytes = entryBytes + content.size();
         entryBytes = bytes;
         if (transaction.getStateMachineContext() instanceof EntryBatch<?> batch) {
-            listener.applied(batch, beganNanos);
+            listener.applied(batch, applyingSinceNanos);
             complete(batch, replies);
         }
         listener.applied(entry.getIndex());

@@ -372,6 +372,11 @@ final class RatisGroup<R>
     }
 
     @Override
+    public void beforeApply() {
+        checkpoints.awaitIfOverdue();
+    }
+
+    @Override
     public void applied(long index) {
         members.applied(index);
         checkpoints.applied();

@@ -49,6 +49,7 @@ final class LedgerStateMachine implements ReplicatedStateMachine<LedgerStateMach
     private volatile RuntimeException failNextApply;
     private volatile RuntimeException failNextCheckpoint;
     private volatile Runnable duringApply = () -> {};
+    private volatile Runnable beforeCheckpoint = () -> {};
 
     LedgerStateMachine(Path file) {
         this(file, true);
@@ -175,6 +176,7 @@ final class LedgerStateMachine implements ReplicatedStateMachine<LedgerStateMach
 
     @Override
     public LogPosition checkpoint() {
+        beforeCheckpoint.run();
         RuntimeException failure = failNextCheckpoint;
         if (failure != null) {
             failNextCheckpoint = null;
@@ -288,6 +290,10 @@ final class LedgerStateMachine implements ReplicatedStateMachine<LedgerStateMach
 
     void failNextApply(RuntimeException failure) {
         failNextApply = failure;
+    }
+
+    void beforeCheckpoint(Runnable action) {
+        beforeCheckpoint = action;
     }
 
     void failNextCheckpoint(RuntimeException failure) {

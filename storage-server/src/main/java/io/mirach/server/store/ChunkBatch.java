@@ -45,6 +45,7 @@ import org.rocksdb.WriteBatch;
  * deferred.
  */
 public final class ChunkBatch implements AutoCloseable {
+
     private final ChunkStore store;
     private final ColumnFamilyHandle handle;
     private final WriteBatch batch = new WriteBatch();

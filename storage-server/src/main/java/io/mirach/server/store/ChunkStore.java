@@ -89,7 +89,6 @@ public final class ChunkStore implements AutoCloseable {
     private final BlockCopies copies;
     private final DeletedBlocks deleted;
     private final LoggedStripes stripes;
-    private volatile long replacedBytesAtCheckpoint;
     // Held from a batch's beginning to its close. Fair: who moves blocks gets his turn beside a
     // committer that never stops.
     private final ReentrantLock batchLock = new ReentrantLock(true);
@@ -162,7 +161,6 @@ public final class ChunkStore implements AutoCloseable {
                                             drain();
                                             links.run();
                                         }));
-        replacedBytesAtCheckpoint = recent.replacedBytes();
         garbage.adjust();
         deleted.cleanSegmentsSoon();
         return durable;
@@ -252,11 +250,7 @@ public final class ChunkStore implements AutoCloseable {
     }
 
     void drainIfMuch() {
-        // A stalled RocksDB must stop the applying, or the log fills the disk. It does that only if
-        // its write buffers fill up, which replaced values never reach.
-        long replacedBytes = recent.replacedBytes() - replacedBytesAtCheckpoint;
-        if (recent.bytes() >= memory.deferredBytesPerStore()
-                || replacedBytes >= memory.config().writeBufferBytes()) {
+        if (recent.bytes() >= memory.deferredBytesPerStore()) {
             drain();
         }
     }

@@ -96,24 +96,6 @@ class DeferredWritesTest {
     }
 
     @Test
-    void overwritesOfOneBlockReachRocksDbWhileNoCheckpointEnds() {
-        assertThat(growthByOverwrites(memory.config().writeBufferBytes() + (4 << 20)))
-                .isGreaterThan(2 << 20);
-
-        store.checkpoint();
-
-        assertThat(growthByOverwrites(4 << 20)).isNotPositive();
-    }
-
-    private long growthByOverwrites(long bytes) {
-        long before = memory.usedBytes().get("write_buffers");
-        for (long done = 0; done < bytes; done += Block.BYTES) {
-            entry(batch -> put(batch, 0, 7));
-        }
-        return memory.usedBytes().get("write_buffers") - before;
-    }
-
-    @Test
     void manyStoresShareASixteenthOfTheHeap() {
         for (int more = 0; more < 999; more++) {
             memory.storeOpened();

@@ -24,8 +24,9 @@ final class StalledStore implements Fault {
     private static final Duration LIMIT = Duration.ofMinutes(4);
     private static final Duration END_LIMIT = Duration.ofMinutes(1);
     private static final long STEP_BYTES = 8 << 20;
-    // The largest that the store takes itself.
-    private static final int WRITE_BYTES = 16 << 10;
+    // The largest that the store takes itself, and one whose blocks stay in the log.
+    private static final int SMALL_WRITE_BYTES = 16 << 10;
+    private static final int LARGE_WRITE_BYTES = 64 << 10;
 
     @Override
     public String name() {
@@ -57,6 +58,7 @@ final class StalledStore implements Fault {
         PgView group = scene.cluster().someGroup(scene.random());
         ClusterNode follower = follower(scene, group);
         int delayMs = 5_000 + scene.random().nextInt(5_000);
+        int writeBytes = scene.random().nextBoolean() ? SMALL_WRITE_BYTES : LARGE_WRITE_BYTES;
         long written = 0;
         follower.breakDisk("D" + delayMs, "store");
         try {
@@ -64,15 +66,15 @@ final class StalledStore implements Fault {
             while (written < TOTAL_BYTES
                     && scene.clock().nanoTime() - begunNanos < LIMIT.toNanos()) {
                 scene.needed(RegistersWorkload.class)
-                        .fill(new PlacementGroupId(group.id()), STEP_BYTES, WRITE_BYTES);
+                        .fill(new PlacementGroupId(group.id()), STEP_BYTES, writeBytes);
                 written += STEP_BYTES;
             }
             requireBounded(follower);
         } finally {
             follower.healDisk();
         }
-        return "delayed each write of %s's store by %d ms, while placement group %d took %d MiB"
-                .formatted(follower.name(), delayMs, group.id(), written >> 20);
+        return "delayed each write of %s's store by %d ms, while placement group %d took %d MiB by %d KiB"
+                .formatted(follower.name(), delayMs, group.id(), written >> 20, writeBytes >> 10);
     }
 
     private static ClusterNode follower(Scene scene, PgView group) throws InterruptedException {

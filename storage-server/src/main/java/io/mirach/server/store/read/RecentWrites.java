@@ -48,7 +48,6 @@ public final class RecentWrites {
 
     // Under this.
     private final Map<Key, Put> puts = new HashMap<>();
-    private long replacedBytes;
     // Changes before RocksDB can get a newer entry: by a drain, or directly behind one. Under this.
     private long generation;
     private volatile long bytes; // Written under this.
@@ -58,9 +57,7 @@ public final class RecentWrites {
         long sum = bytes;
         for (Put put : entry) {
             Put replaced = puts.put(new Key(put.key), put);
-            int gone = replaced == null ? 0 : replaced.value.length;
-            sum += put.value.length - gone;
-            replacedBytes += gone;
+            sum += put.value.length - (replaced == null ? 0 : replaced.value.length);
         }
         bytes = sum;
     }
@@ -68,11 +65,6 @@ public final class RecentWrites {
     /** Of all values. */
     public long bytes() {
         return bytes;
-    }
-
-    /** Of all values so far that RocksDB never got, since newer ones took their places here. */
-    public synchronized long replacedBytes() {
-        return replacedBytes;
     }
 
     public boolean isEmpty() {
