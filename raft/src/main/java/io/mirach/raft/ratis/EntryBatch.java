@@ -30,7 +30,7 @@ final class EntryBatch<R> {
      *     later one, whose wait for older leases may not have ended
      * @param formedNanos when it was formed
      * @param replies one per command, in order
-     * @param done runs once, after the replies are completed
+     * @param done runs once, before any reply can bring a further command
      */
     EntryBatch(
             byte[] entry,
@@ -88,10 +88,10 @@ final class EntryBatch<R> {
         if (!completed.compareAndSet(false, true)) {
             return;
         }
+        done.run();
         for (int i = 0; i < replies.size(); i++) {
             replies.get(i).complete(results.get(i));
         }
-        done.run();
     }
 
     /**
@@ -106,7 +106,7 @@ final class EntryBatch<R> {
                 mayBeAppended
                         ? new OutcomeUnknownException("the entry may or may not be applied", cause)
                         : refused;
-        replies.forEach(reply -> reply.completeExceptionally(outcome));
         done.run();
+        replies.forEach(reply -> reply.completeExceptionally(outcome));
     }
 }

@@ -19,7 +19,8 @@ import java.util.function.Supplier;
 
 /**
  * Gathers commands into entries. While an entry is in flight commands queue, and go on together
- * when it is applied, or when enough has gathered for another. Thread-safe; never blocks.
+ * when it is applied and its writers are back ({@link Linger}), or when enough has gathered for
+ * another. Thread-safe; never blocks.
  *
  * @param <R> the reply type of the state machine
  */
@@ -30,6 +31,14 @@ final class Proposer<R> {
          * Tries to append; completes {@code batch} sooner or later, whatever happens. Never throws.
          */
         void append(EntryBatch<R> batch);
+    }
+
+    /** The group's own thread and its clock; tests give their own. */
+    interface Worker extends Executor {
+        long nanoTime();
+
+        /** As {@link #execute}, after a time. Never blocks. */
+        void schedule(Runnable task, long delayNanos);
     }
 
     /**
@@ -63,7 +72,7 @@ final class Proposer<R> {
     private static final int QUEUE_OVERHEAD_BYTES = 64;
 
     private final Limits limits;
-    private final Executor executor;
+    private final Worker worker;
     private final EntryLog<R> log;
     private final Supplier<Optional<UUID>> leaderHint;
     private final CommandTimes times;
@@ -73,19 +82,21 @@ final class Proposer<R> {
     // All below is guarded by lock.
     private final ArrayDeque<Waiting<R>> queue = new ArrayDeque<>();
     private final Set<EntryBatch<R>> inFlight = new HashSet<>();
+    private final Linger linger = new Linger();
     private long queuedBytes;
     private long election;
     private Gate gate = Gate.NOT_LEADER;
     private boolean draining;
+    private boolean isLingerTimed;
 
     Proposer(
             Limits limits,
-            Executor executor,
+            Worker worker,
             EntryLog<R> log,
             Supplier<Optional<UUID>> leaderHint,
             CommandTimes times) {
         this.limits = limits;
-        this.executor = executor;
+        this.worker = worker;
         this.log = log;
         this.leaderHint = leaderHint;
         this.times = times;
@@ -104,7 +115,7 @@ final class Proposer<R> {
                     "command of " + bytes + " bytes, at most " + limits.maxCommandBytes());
         }
         CompletableFuture<R> reply = new CompletableFuture<>();
-        long nowNanos = System.nanoTime();
+        long nowNanos = worker.nanoTime();
         Reason refused;
         boolean kick = false;
         boolean isAlone = false;
@@ -238,7 +249,7 @@ final class Proposer<R> {
 
     private void kick() {
         try {
-            executor.execute(drain);
+            worker.execute(drain);
         } catch (RejectedExecutionException e) {
             // The group is closing; whoever closes it has refused, or will refuse, what waits.
             synchronized (lock) {
@@ -261,7 +272,8 @@ final class Proposer<R> {
 
     private long take(List<Waiting<R>> taken) {
         synchronized (lock) {
-            if (gate == Gate.OPEN && mayGo()) {
+            if (gate == Gate.OPEN && !queue.isEmpty() && mayGo()) {
+                linger.end(queue.size(), isLarge());
                 int bytes = EntryFormat.HEADER_BYTES;
                 for (Waiting<R> next = queue.peek(); next != null; next = queue.peek()) {
                     bytes += EntryFormat.encodedBytes(next.bytes);
@@ -284,16 +296,43 @@ final class Proposer<R> {
      * is worth that, or until the one has been applied. Guarded by lock.
      */
     private boolean mayGo() {
-        return inFlight.isEmpty()
-                || inFlight.size() < limits.maxEntriesInFlight()
-                        && queuedBytes >= inFlight.size() * limits.worthwhileBytes();
+        if (inFlight.isEmpty()) {
+            return isLarge() || !lingers();
+        }
+        return inFlight.size() < limits.maxEntriesInFlight()
+                && queuedBytes >= inFlight.size() * limits.worthwhileBytes();
+    }
+
+    private boolean isLarge() {
+        return queuedBytes >= limits.worthwhileBytes();
+    }
+
+    /** If so, the worker will look again when the time is up. Guarded by lock. */
+    private boolean lingers() {
+        long leftNanos = linger.leftNanos(queue.size(), worker.nanoTime());
+        if (leftNanos > 0 && !isLingerTimed) {
+            isLingerTimed = true;
+            // Never rejected: the gate is closed before the worker.
+            worker.schedule(this::afterLinger, leftNanos);
+        }
+        return leftNanos > 0;
+    }
+
+    private void afterLinger() {
+        boolean go;
+        synchronized (lock) {
+            go = startDraining();
+        }
+        if (go) {
+            drain();
+        }
     }
 
     private void submit(List<Waiting<R>> taken, long takenIn) {
         List<CompletableFuture<R>> replies = new ArrayList<>(taken.size());
         List<ByteBuf> commands = new ArrayList<>(taken.size());
         int bytes = EntryFormat.HEADER_BYTES;
-        long formedNanos = System.nanoTime();
+        long formedNanos = worker.nanoTime();
         for (Waiting<R> each : taken) {
             times.queued(formedNanos - each.sinceNanos);
             replies.add(each.reply);
@@ -332,6 +371,14 @@ final class Proposer<R> {
             boolean kick;
             synchronized (lock) {
                 inFlight.remove(batch);
+                if (inFlight.isEmpty()) {
+                    long nowNanos = worker.nanoTime();
+                    linger.begin(
+                            batch.commands() + queue.size(),
+                            nowNanos - batch.formedNanos(),
+                            nowNanos);
+                    isLingerTimed = false;
+                }
                 kick = startDraining();
             }
             if (kick) {

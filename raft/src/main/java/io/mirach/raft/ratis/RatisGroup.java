@@ -24,8 +24,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -66,13 +64,13 @@ final class RatisGroup<R>
 
     // Below it, sending a further entry costs more than waiting for one in flight; the more so, the
     // more are.
-    private static final int WORTHWHILE_BYTES = 96 << 10;
+    private static final int WORTHWHILE_BYTES = 128 << 10;
 
     private final UUID groupId;
     private final GroupHost host;
     private final ReplicatedStateMachine<R> userStateMachine;
     private final EntryStateMachine<R> stateMachine;
-    private final ExecutorService executor;
+    private final GroupThread executor;
     private final Proposer<R> proposer;
     private final ReplicaView view;
     private final Checkpoints checkpoints;
@@ -96,13 +94,7 @@ final class RatisGroup<R>
         this.host = host;
         this.userStateMachine = userStateMachine;
         this.stateMachine = new EntryStateMachine<>(userStateMachine, this);
-        this.executor =
-                Executors.newSingleThreadExecutor(
-                        task -> {
-                            Thread thread = new Thread(task, "mirach-propose-" + shortId());
-                            thread.setDaemon(true);
-                            return thread;
-                        });
+        this.executor = new GroupThread("mirach-propose-" + shortId());
         RaftHostConfig config = host.config();
         this.view = new ReplicaView(groupId, stateMachine, userStateMachine::durablePosition);
         this.votingRight = new VotingRight(config.peerId(), view);
@@ -484,6 +476,6 @@ final class RatisGroup<R>
         stateMachine.close();
         timer.close();
         proposer.abandon(new CompletionException("the group was closed", null));
-        executor.shutdown();
+        executor.close();
     }
 }

@@ -9,7 +9,6 @@ import io.mirach.raft.RefusedException;
 import io.mirach.raft.RefusedException.Reason;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -25,13 +24,13 @@ class ProposerTest {
     private static final int WORTHWHILE = 150; // A queued command counts 64 for being queued.
     private static final UUID LEADER = UUID.randomUUID();
 
-    private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
+    private final VirtualTime time = new VirtualTime();
     private final List<EntryBatch<Integer>> appended = new ArrayList<>();
     private final List<ByteBuf> commands = new ArrayList<>();
     private final Proposer<Integer> proposer =
             new Proposer<>(
                     new Proposer.Limits(MAX_ENTRY, MAX_COMMAND, 3, WORTHWHILE, 1000),
-                    tasks::add,
+                    time.new Clock(1),
                     appended::add,
                     () -> Optional.of(LEADER),
                     CommandTimes.NONE);
@@ -58,9 +57,7 @@ class ProposerTest {
     }
 
     private void runTasks() {
-        for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
-            task.run();
-        }
+        time.settle();
     }
 
     private static int size(EntryBatch<Integer> batch) {

@@ -38,7 +38,7 @@ final class VirtualTime {
     }
 
     /** One machine's clocks: its monotonic clock runs {@code rate} times as fast as real time. */
-    final class Clock implements LeaseTimer {
+    final class Clock implements LeaseTimer, Proposer.Worker {
         private final double rate;
         // Far from zero and soon to overflow: only differences may be used.
         private final long originNanos = Long.MAX_VALUE - Duration.ofMillis(700).toNanos();
