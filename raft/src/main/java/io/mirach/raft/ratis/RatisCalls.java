@@ -18,6 +18,7 @@ import org.apache.ratis.protocol.exceptions.LeaderSteppingDownException;
 import org.apache.ratis.protocol.exceptions.NotLeaderException;
 import org.apache.ratis.protocol.exceptions.ResourceUnavailableException;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.impl.HandOver;
 import org.apache.ratis.util.JavaUtils;
 
 /** What one group asks of Ratis, as a client in the same process. Thread-safe. */
@@ -63,7 +64,7 @@ final class RatisCalls {
         }
     }
 
-    /** May wait for Ratis's own executor. */
+    /** Waits for the replica's lock. */
     CompletableFuture<RaftClientReply> transferLeadership(UUID peer, Duration limit) {
         TransferLeadershipRequest request =
                 new TransferLeadershipRequest(
@@ -74,7 +75,7 @@ final class RatisCalls {
                         PeerIds.raftPeerId(peer),
                         limit.toMillis());
         try {
-            return server.transferLeadershipAsync(request);
+            return HandOver.begin(division, request);
         } catch (IOException | RuntimeException e) {
             return CompletableFuture.failedFuture(e);
         }

@@ -207,7 +207,7 @@ final class RatisGroup<R>
                                         proposer.refused(Reason.NOT_LEADER)));
     }
 
-    /** Ratis waits for its own executor within such calls, which the caller may be on. */
+    /** Such calls wait for Ratis's lock or its executor, which the caller may be on. */
     private <T> CompletableFuture<T> offThread(Supplier<CompletableFuture<T>> call) {
         try {
             return CompletableFuture.supplyAsync(call, executor).thenCompose(Function.identity());

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.raft.ratis.TestCluster.Node;
 import java.io.IOException;
-import java.lang.reflect.Field;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -18,7 +17,6 @@ import org.apache.ratis.proto.RaftProtos.MetadataProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
-import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.impl.AppendedMembers;
@@ -41,7 +39,7 @@ class LateEntriesIT {
             Node follower = cluster.followers(group).get(0);
             // From now on the test leads.
             cluster.nodes.stream().filter(node -> node != follower).forEach(Node::stop);
-            RaftServer.Division replica = replica(follower, group);
+            RaftServer.Division replica = follower.replica(group);
             TermIndex last = replica.getRaftLog().getLastEntryTermIndex();
             long term = replica.getInfo().getCurrentTerm() + 1;
             LogEntryProto first = entry(term, last.getIndex() + 1).build();
@@ -111,12 +109,5 @@ class LateEntriesIT {
                                 () -> replica.getRaftServer().appendEntriesAsync(request))
                         .join();
         assertThat(reply.getResult()).isEqualTo(AppendResult.SUCCESS);
-    }
-
-    /** Open to nobody else. */
-    private static RaftServer.Division replica(Node node, UUID group) throws Exception {
-        Field server = RatisHost.class.getDeclaredField("server");
-        server.setAccessible(true);
-        return ((RaftServer) server.get(node.host)).getDivision(RaftGroupId.valueOf(group));
     }
 }

@@ -18,6 +18,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.PooledByteBufAllocator;
 import java.io.IOException;
+import java.lang.reflect.Field;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,6 +34,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.server.RaftServer;
 
 /** Hosts in this JVM, on loopback, with an in-process lease channel that can be cut. */
 final class TestCluster implements AutoCloseable {
@@ -108,6 +111,13 @@ final class TestCluster implements AutoCloseable {
 
         ReplicatedLog<Receipt> log(UUID group) {
             return host.<Receipt>log(group).orElseThrow();
+        }
+
+        /** Ratis's own, which is open to nobody else. */
+        RaftServer.Division replica(UUID group) throws ReflectiveOperationException, IOException {
+            Field server = RatisHost.class.getDeclaredField("server");
+            server.setAccessible(true);
+            return ((RaftServer) server.get(host)).getDivision(RaftGroupId.valueOf(group));
         }
 
         @Override

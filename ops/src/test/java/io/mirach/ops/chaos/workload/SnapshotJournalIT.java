@@ -65,6 +65,7 @@ class SnapshotJournalIT {
     // Of those during which no snapshot was taken.
     private final Queue<Long> quietNanos = new ConcurrentLinkedQueue<>();
     private volatile boolean taking;
+    private CompletableFuture<Void> writer;
 
     @TempDir Path folder;
 
@@ -87,8 +88,8 @@ class SnapshotJournalIT {
             cluster.await("the gateway to listen", gateway::isListening);
             List<Taken> taken = new ArrayList<>();
             try (NbdDisk disk = new NbdDisk(gateway.uri(VOLUME), loops)) {
-                CompletableFuture<Void> writer = CompletableFuture.runAsync(() -> write(disk));
-                cluster.await("a full journal", () -> acknowledged.get() > 2 * Slot.COUNT);
+                writer = CompletableFuture.runAsync(() -> write(disk));
+                awaitEntry(cluster, "a full journal", 2 * Slot.COUNT + 1);
                 for (int i = 0; i < SNAPSHOTS; i++) {
                     takeOne(cluster, "s" + i, KILLS.contains(i)).ifPresent(taken::add);
                 }
@@ -131,11 +132,18 @@ class SnapshotJournalIT {
         }
     }
 
+    /** Fails at once, with the reason, if the writer has. */
+    private void awaitEntry(Cluster cluster, String what, long number) throws InterruptedException {
+        cluster.await(
+                "%s (entry %d, seed %d)".formatted(what, number, seed),
+                () -> acknowledged.get() >= number || writer.isDone());
+        assertThat(writer).as("the writer").isNotDone();
+    }
+
     /** Empty if there is none: the node that was asked was killed. */
     private Optional<Taken> takeOne(Cluster cluster, String name, boolean kill) throws Exception {
         ClusterNode victim = cluster.someLeader(random);
-        long before = acknowledged.get();
-        cluster.await("a quiet write", () -> acknowledged.get() > before + 2);
+        awaitEntry(cluster, "a quiet write before " + name, acknowledged.get() + 3);
         longestNanos.set(0);
         taking = true;
         long acknowledgedBefore = acknowledged.get();
@@ -156,7 +164,7 @@ class SnapshotJournalIT {
         }
         long after = issued.get();
         // The write that is under way counts too.
-        cluster.await("a write after it", () -> acknowledged.get() >= after);
+        awaitEntry(cluster, "a write after " + name, after);
         taking = false;
         if (kill) {
             victim.start();
