@@ -18,7 +18,7 @@ import org.apache.ratis.protocol.exceptions.LeaderSteppingDownException;
 import org.apache.ratis.protocol.exceptions.NotLeaderException;
 import org.apache.ratis.protocol.exceptions.ResourceUnavailableException;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.impl.HandOver;
+import org.apache.ratis.server.impl.LeadershipTransfer;
 import org.apache.ratis.util.JavaUtils;
 
 /** What one group asks of Ratis, as a client in the same process. Thread-safe. */
@@ -75,7 +75,7 @@ final class RatisCalls {
                         PeerIds.raftPeerId(peer),
                         limit.toMillis());
         try {
-            return HandOver.begin(division, request);
+            return LeadershipTransfer.begin(division, request);
         } catch (IOException | RuntimeException e) {
             return CompletableFuture.failedFuture(e);
         }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A leader is to hand over to a follower that has its whole log, and has just ended. */
-class FailedHandOverIT {
+class FailedTransferIT {
     private TestCluster cluster;
     private UUID group;
     private Node leader;

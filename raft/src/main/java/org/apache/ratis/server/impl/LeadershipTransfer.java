@@ -11,8 +11,8 @@ import org.apache.ratis.server.RaftServer;
  * 3.3.0 says so but keeps the hand-over pending, without a time limit. Its leader then goes on
  * leading, and refuses all writes. In this package because what is pending is open to nobody else.
  */
-public final class HandOver {
-    private HandOver() {}
+public final class LeadershipTransfer {
+    private LeadershipTransfer() {}
 
     /** Waits for the replica's lock. Never call it on an event loop. */
     public static CompletableFuture<RaftClientReply> begin(
