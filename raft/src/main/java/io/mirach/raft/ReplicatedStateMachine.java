@@ -90,7 +90,10 @@ public interface ReplicatedStateMachine<R> extends AutoCloseable {
         throw new IllegalStateException("nothing was imported");
     }
 
-    /** This replica's role changed; called outside of apply, must not block. */
+    /**
+     * This replica's role changed; called outside of apply, must not block. A new leader answers
+     * nothing before it returns.
+     */
     default void roleChanged(RoleChange change) {}
 
     @Override

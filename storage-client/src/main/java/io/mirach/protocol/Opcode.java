@@ -65,7 +65,9 @@ public enum Opcode {
     /** Whether a caller may use the blocks of a volume; to a member of the meta group. */
     MAY_USE(65, Permission.REPLICATE),
     /** As READ, but the head needs no epoch: for a look at what a volume begins with. */
-    PEEK(66, Permission.REPLICATE);
+    PEEK(66, Permission.REPLICATE),
+    /** Which of some read leases the receiver has given up; bodies as of LEASE_CLAIMS. */
+    LEASES_GIVEN_UP(67, Permission.REPLICATE);
 
     private final int number;
     private final Permission permission;

@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * The read lease of one group on this replica, and the reads that wait for it. Confined to the
- * lease thread, except {@link #held}.
+ * lease thread, except {@link #holds} and {@link #hasGivenUp}.
  */
 final class GroupLease {
     /**
@@ -21,9 +21,8 @@ final class GroupLease {
      *
      * @param election counts this replica's elections
      * @param term the lease's term, taken from that first entry
-     * @param readyAtNanos when every older lease has ended
      */
-    record Leading(long election, long term, long readyAtNanos) {}
+    record Leading(long election, long term) {}
 
     /** When reads need no question. */
     private record Held(long fromNanos, long untilNanos) {}
@@ -66,9 +65,14 @@ final class GroupLease {
     private final LeaseSubject subject;
     // Reads come here from any thread.
     private volatile Held held;
+    // The leadership that has ended, if it had outlasted all older leases.
+    private volatile Leading givenUp;
 
     private final ArrayDeque<Waiter> waiters = new ArrayDeque<>();
     private Leading leading;
+    // When every older lease has ended, and whether that is past.
+    private long readyAtNanos;
+    private boolean ready;
     private Round open;
     private long confirmedSequence;
     private long oldestValidSequence;
@@ -87,23 +91,54 @@ final class GroupLease {
         return leading;
     }
 
+    long readyAtNanos() {
+        return readyAtNanos;
+    }
+
+    /** Whether that leadership lasts, and still waits for older leases to end. */
+    boolean awaitsOlderLeases(Leading which) {
+        return !ready && which.equals(leading);
+    }
+
+    void olderLeasesEnded(long nowNanos) {
+        ready = true;
+        readyAtNanos = nowNanos;
+        if (untilNanos != null) {
+            held = new Held(nowNanos, untilNanos);
+        }
+    }
+
+    /** See {@link io.mirach.raft.ReadLease.Question#GIVEN_UP}; any thread. */
+    boolean hasGivenUp(long term) {
+        // In this order: no lease begins in a term that this replica has left.
+        Leading last = subject.currentTerm() > term ? givenUp : null;
+        return last != null && last.term == term;
+    }
+
     /** Whether the lease holds; any thread. */
     boolean holds(long nowNanos) {
         Held now = held;
         return now != null && nowNanos - now.fromNanos >= 0 && nowNanos - now.untilNanos < 0;
     }
 
-    void begin(Leading begun) {
+    void begin(Leading begun, long olderLeasesEndNanos) {
+        givenUp = null;
         drop(Long.MAX_VALUE);
         // What an earlier term confirmed says nothing about this one.
         confirmedSequence = 0;
         leading = begun;
+        readyAtNanos = olderLeasesEndNanos;
+        ready = false;
         open = null;
     }
 
     /** Leads no more: nothing is held, and whoever waits is told. */
     void end(Optional<UUID> leaderHint) {
         drop(Long.MAX_VALUE);
+        if (ready) {
+            givenUp = leading;
+        }
+        ready = false;
         leading = null;
         open = null;
         fail(Reason.NOT_LEADER, leaderHint);
@@ -184,7 +219,7 @@ final class GroupLease {
         long until = round.sentNanos + holdNanos;
         if (untilNanos == null || until - untilNanos > 0) {
             untilNanos = until;
-            held = new Held(leading.readyAtNanos, until);
+            held = new Held(readyAtNanos, until);
         }
         return true;
     }
@@ -206,7 +241,7 @@ final class GroupLease {
 
     /** Lets go the reads that may be answered now. */
     void release(long nowNanos) {
-        if (leading == null || nowNanos - leading.readyAtNanos < 0) {
+        if (leading == null || nowNanos - readyAtNanos < 0) {
             return;
         }
         boolean holds = holds(nowNanos);

@@ -15,6 +15,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,7 +35,8 @@ import org.slf4j.LoggerFactory;
  * </ol>
  *
  * The first leader of a group need not wait: if its first entry is the log's first, then no earlier
- * leader ever committed anything, so none had a lease.
+ * leader ever committed anything, so none had a lease. Nor need one wait to whom the leader of the
+ * term right before says that it has given its lease up, after its own wait had ended.
  *
  * <p>{@link #confirm} and {@link #readable} are called by any thread; all else runs on the lease
  * thread.
@@ -51,6 +53,8 @@ final class LeaseKeeper implements ReadLease {
     private static final long MAX_CLOCK_STEP_MS = 50;
     // Questions to one peer without an answer; beyond it the peer is not asked until some age out.
     private static final int MAX_UNANSWERED = 16;
+    // Until a predecessor is asked again, who may not have heard of the election yet. It doubles.
+    private static final long FIRST_PAUSE_NANOS = Duration.ofMillis(2).toNanos();
 
     private static final CompletableFuture<Void> HOLDS = CompletableFuture.completedFuture(null);
 
@@ -166,21 +170,28 @@ final class LeaseKeeper implements ReadLease {
     }
 
     @Override
-    public Set<UUID> confirm(UUID from, List<Claim> claims) {
+    public Set<UUID> confirm(UUID from, Question question, List<Claim> claims) {
         Set<UUID> confirmed = new HashSet<>();
         for (Claim claim : claims) {
             Entry entry = entries.get(claim.groupId());
-            if (entry != null && confirms(entry.lease.subject(), claim)) {
+            if (entry != null && confirms(entry.lease, question, claim.term())) {
                 confirmed.add(claim.groupId());
             }
         }
         return confirmed;
     }
 
-    private boolean confirms(LeaseSubject subject, Claim claim) {
+    private boolean confirms(GroupLease lease, Question question, long term) {
+        return switch (question) {
+            case CURRENT -> isVoterIn(lease.subject(), term);
+            case GIVEN_UP -> lease.hasGivenUp(term);
+        };
+    }
+
+    private boolean isVoterIn(LeaseSubject subject, long term) {
         return subject.alive()
                 && subject.configurations().stream().anyMatch(voters -> voters.contains(self))
-                && subject.currentTerm() == claim.term();
+                && subject.currentTerm() == term;
     }
 
     private static CompletableFuture<Void> refused(Reason reason, Optional<UUID> hint) {
@@ -197,30 +208,55 @@ final class LeaseKeeper implements ReadLease {
         GroupLease lease = entry.lease;
         long now = timer.nanoTime();
         long readyAt = first ? now : electedNanos + leaseNanos;
-        GroupLease.Leading leading = new GroupLease.Leading(election, term, readyAt);
-        lease.begin(leading);
+        GroupLease.Leading leading = new GroupLease.Leading(election, term);
+        lease.begin(leading, readyAt);
         if (!stillLeads(lease)) {
             return;
         }
         ask(List.of(lease));
-        long wait = readyAt - now;
-        if (wait <= 0) {
-            ready(lease, leading);
+        awaitOlderLeases(lease, leading);
+        lease.peersToAsk().forEach(peer -> askIfGivenUp(lease, leading, peer, FIRST_PAUSE_NANOS));
+    }
+
+    private void awaitOlderLeases(GroupLease lease, GroupLease.Leading leading) {
+        if (!lease.awaitsOlderLeases(leading)) {
+            return;
+        }
+        // Looked at again after the wait: a timer may run early.
+        long wait = lease.readyAtNanos() - timer.nanoTime();
+        if (wait > 0) {
+            timer.schedule(() -> awaitOlderLeases(lease, leading), wait);
         } else {
-            timer.schedule(() -> ready(lease, leading), wait);
+            ready(lease);
         }
     }
 
-    private void ready(GroupLease lease, GroupLease.Leading leading) {
-        if (closed || !leading.equals(lease.leading())) {
+    /**
+     * Ends the wait early if this peer is the predecessor. A peer that fails is not asked again.
+     */
+    private void askIfGivenUp(
+            GroupLease lease, GroupLease.Leading leading, UUID peer, long pauseNanos) {
+        if (!lease.awaitsOlderLeases(leading)) {
             return;
         }
-        if (timer.nanoTime() - leading.readyAtNanos() < 0) {
-            // The timer ran early; never answer early.
-            timer.schedule(() -> ready(lease, leading), leading.readyAtNanos() - timer.nanoTime());
-            return;
-        }
-        lease.subject().mayAnswer(leading.election());
+        // Only this term will do: any other in between may have had a leader too.
+        Claim before = new Claim(lease.subject().groupId(), leading.term() - 1);
+        Runnable again = () -> askIfGivenUp(lease, leading, peer, 2 * pauseNanos);
+        Consumer<Set<UUID>> heard =
+                confirmed -> {
+                    if (!confirmed.contains(before.groupId())) {
+                        timer.schedule(again, pauseNanos);
+                    } else if (lease.awaitsOlderLeases(leading)) {
+                        ready(lease);
+                    }
+                };
+        send(peer, Question.GIVEN_UP, List.of(before))
+                .thenAccept(confirmed -> timer.execute(() -> heard.accept(confirmed)));
+    }
+
+    private void ready(GroupLease lease) {
+        lease.olderLeasesEnded(timer.nanoTime());
+        lease.subject().mayAnswer(lease.leading().election());
         lease.release(timer.nanoTime());
         scheduleRounds();
     }
@@ -250,8 +286,8 @@ final class LeaseKeeper implements ReadLease {
         }
         long now = timer.nanoTime();
         long deadline = now + 2 * leaseNanos;
-        if (lease.leading() != null && lease.leading().readyAtNanos() - now > 0) {
-            deadline = lease.leading().readyAtNanos() + 2 * leaseNanos;
+        if (lease.leading() != null && lease.readyAtNanos() - now > 0) {
+            deadline = lease.readyAtNanos() + 2 * leaseNanos;
         }
         // Only a round that starts later than the call proves anything to a strict read.
         lease.await(strict, sequence + 1, deadline, reply);
@@ -357,12 +393,7 @@ final class LeaseKeeper implements ReadLease {
             claims.add(new Claim(round.lease().subject().groupId(), round.leading.term()));
         }
         unanswered.get(peer).add(sent);
-        CompletableFuture<Set<UUID>> answer;
-        try {
-            answer = channel.ask(self, peer, claims);
-        } catch (RuntimeException e) {
-            answer = CompletableFuture.failedFuture(e);
-        }
+        CompletableFuture<Set<UUID>> answer = send(peer, Question.CURRENT, claims);
         answer.whenComplete(
                 (confirmed, failure) ->
                         timer.execute(
@@ -372,6 +403,14 @@ final class LeaseKeeper implements ReadLease {
                                                 asked,
                                                 sent,
                                                 failure == null ? confirmed : Set.of())));
+    }
+
+    private CompletableFuture<Set<UUID>> send(UUID peer, Question question, List<Claim> claims) {
+        try {
+            return channel.ask(self, peer, question, claims);
+        } catch (RuntimeException e) {
+            return CompletableFuture.failedFuture(e);
+        }
     }
 
     private void answered(UUID peer, List<GroupLease.Round> asked, long sent, Set<UUID> confirmed) {

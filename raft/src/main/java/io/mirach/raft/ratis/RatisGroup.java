@@ -332,8 +332,10 @@ final class RatisGroup<R>
         if (now.term != firstEntry.term()) {
             return; // Lost and won again meanwhile; the new term's first entry is on its way.
         }
-        host.leases().began(groupId, now.election, now.term, now.nanos, firstEntry.index() == 0);
         tellRole(new RoleChange(firstEntry.term(), true, Optional.of(host.config().peerId())));
+        boolean first = firstEntry.index() == 0;
+        // Behind it on the same thread: nothing is answered from what a former leadership left.
+        offLock(() -> host.leases().began(groupId, now.election, now.term, now.nanos, first));
     }
 
     @Override

@@ -206,11 +206,16 @@ class FailoverIT {
         // A lease far longer than an election, so that the wait can be seen.
         Duration lease = Duration.ofMillis(2500);
         try (TestCluster cluster =
-                new TestCluster(directory, 3, config -> withLease(config, lease))) {
+                new TestCluster(
+                        directory,
+                        3,
+                        config -> TestCluster.withTimes(config, Duration.ofMillis(300), lease))) {
             UUID group = cluster.createGroup();
             Node old = cluster.leader(group);
             Node next = cluster.followers(group).get(0);
             get(old.log(group).propose(command("before")));
+            // So it cannot say that it has given its lease up.
+            old.leaseAnswers = false;
             get(old.log(group).transferLeadership(next.id));
             long elected = System.nanoTime();
             CompletableFuture<Receipt> write = next.log(group).propose(command("after"));
@@ -219,24 +224,6 @@ class FailoverIT {
             // The transfer is told a little after the election.
             assertThat(waited).isBetween(lease.minusMillis(1000), lease.plusMillis(3000));
         }
-    }
-
-    private static RaftHostConfig withLease(RaftHostConfig config, Duration lease) {
-        RaftHostConfig quick = TestCluster.quick(config);
-        return new RaftHostConfig(
-                quick.peerId(),
-                quick.storageDir(),
-                quick.address(),
-                quick.electionTimeoutMin(),
-                quick.electionTimeoutMax(),
-                lease,
-                quick.readLeaseInterval(),
-                quick.maxEntryBytes(),
-                quick.maxEntriesInFlight(),
-                quick.maxQueuedBytes(),
-                quick.checkpointBytes(),
-                quick.logRetentionBytes(),
-                quick.connections());
     }
 
     @Test
@@ -412,7 +399,7 @@ class FailoverIT {
                 group -> {
                     throw new IllegalStateException("no group expected");
                 },
-                (from, to, claims) -> CompletableFuture.completedFuture(Set.of()),
+                (from, to, question, claims) -> CompletableFuture.completedFuture(Set.of()),
                 (what, cause) -> {});
     }
 

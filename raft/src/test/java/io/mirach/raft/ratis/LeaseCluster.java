@@ -1,6 +1,7 @@
 package io.mirach.raft.ratis;
 
 import io.mirach.raft.ReadLease.Claim;
+import io.mirach.raft.ReadLease.Question;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -45,7 +46,8 @@ final class LeaseCluster {
             keeper =
                     new LeaseKeeper(
                             id,
-                            (from, to, claims) -> ask(this, replica(to), claims),
+                            (from, to, question, claims) ->
+                                    ask(this, replica(to), question, claims),
                             clock,
                             LEASE,
                             INTERVAL);
@@ -141,7 +143,8 @@ final class LeaseCluster {
         return replicas.stream().filter(each -> each.id.equals(id)).findFirst().orElseThrow();
     }
 
-    private CompletableFuture<Set<UUID>> ask(Replica from, Replica to, List<Claim> claims) {
+    private CompletableFuture<Set<UUID>> ask(
+            Replica from, Replica to, Question question, List<Claim> claims) {
         questions.merge(to.id, 1, Integer::sum);
         CompletableFuture<Set<UUID>> answer = new CompletableFuture<>();
         if (to.silent) {
@@ -155,7 +158,7 @@ final class LeaseCluster {
         time.after(
                 delay.toNanos(),
                 () -> {
-                    Set<UUID> confirmed = to.keeper.confirm(from.id, claims);
+                    Set<UUID> confirmed = to.keeper.confirm(from.id, question, claims);
                     time.after(delay.toNanos(), () -> answer.complete(confirmed));
                 });
         return answer;

@@ -19,6 +19,7 @@ import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
@@ -39,6 +40,7 @@ final class LedgerStateMachine implements ReplicatedStateMachine<LedgerStateMach
     private final boolean keeps;
     private final List<String> commands = new ArrayList<>(); // Guarded by this.
     private final List<RoleChange> roles = new CopyOnWriteArrayList<>();
+    volatile CompletableFuture<Void> roleHeard = CompletableFuture.completedFuture(null);
     private final AtomicInteger confirmedPlaces = new AtomicInteger();
     private LogPosition base = LogPosition.NONE;
     private LogPosition imported; // null if there is none
@@ -250,6 +252,7 @@ final class LedgerStateMachine implements ReplicatedStateMachine<LedgerStateMach
     @Override
     public void roleChanged(RoleChange change) {
         roles.add(change);
+        roleHeard.join();
     }
 
     @Override

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mirach.raft.ReadLease.Claim;
+import io.mirach.raft.ReadLease.Question;
 import io.mirach.raft.RefusedException;
 import io.mirach.raft.RefusedException.Reason;
 import io.mirach.raft.ratis.LeaseCluster.Replica;
@@ -85,6 +86,86 @@ class ReadLeaseTest {
     }
 
     @Test
+    void successorAnswersOnceItsPredecessorHasGivenUp() {
+        lead(a, 1, true);
+        pass(50);
+        lead(b, 2, false);
+        CompletableFuture<Void> read = b.read(false);
+        assertThat(b.answering).isEmpty();
+        pass(2);
+        assertThat(b.mayAnswerNow()).isTrue();
+        assertThat(granted(read)).isTrue();
+        assertThat(b.keeper.readable(cluster.group, false)).isCompleted();
+        lead(c, 3, false);
+        pass(2);
+        assertThat(c.mayAnswerNow()).isTrue();
+        pass(1000);
+        assertThat(c.answering).hasSize(1);
+    }
+
+    @Test
+    void predecessorThatStillHasItsLeaseIsAskedAgain() {
+        lead(a, 1, true);
+        pass(10);
+        // Raft has the new term; the lease has not heard of it.
+        a.term = 2;
+        b.lead(2, false);
+        pass(20);
+        assertThat(granted(a.read(false))).isTrue();
+        assertThat(b.answering).isEmpty();
+        a.follow(2, b.id);
+        pass(30);
+        assertThat(b.mayAnswerNow()).isTrue();
+    }
+
+    @Test
+    void predecessorThatWasStillWaitingShortensNoWait() {
+        lead(a, 1, true);
+        pass(10);
+        c.follow(2, b.id);
+        b.lead(2, false);
+        pass(10);
+        b.follow(3, c.id);
+        c.lead(3, false);
+        assertWaitsTheWholeLeaseTime(c);
+    }
+
+    @Test
+    void leaderOfAnEarlierTermShortensNoWait() {
+        lead(a, 1, true);
+        lead(b, 2, false);
+        pass(10);
+        a.follow(3, c.id);
+        c.lead(3, false);
+        assertWaitsTheWholeLeaseTime(c);
+    }
+
+    @Test
+    void unreachablePredecessorShortensNoWait() {
+        lead(a, 1, true);
+        a.reachable = false;
+        lead(b, 2, false);
+        assertWaitsTheWholeLeaseTime(b);
+    }
+
+    @Test
+    void lateAnswerCountsForNoLaterElection() {
+        lead(a, 1, true);
+        cluster.delay = Duration.ofMillis(100);
+        lead(b, 2, false);
+        lead(c, 3, false);
+        lead(b, 4, false);
+        assertWaitsTheWholeLeaseTime(b);
+    }
+
+    private void assertWaitsTheWholeLeaseTime(Replica elected) {
+        pass(499);
+        assertThat(elected.answering).isEmpty();
+        pass(1);
+        assertThat(elected.mayAnswerNow()).isTrue();
+    }
+
+    @Test
     void leaseEndsBeforeTheLeaseTimeAfterTheQuestionWasSent() {
         lead(a, 1, true);
         pass(50);
@@ -163,14 +244,16 @@ class ReadLeaseTest {
         b.term = 4;
         UUID other = UUID.randomUUID();
         List<Claim> claims = List.of(new Claim(cluster.group, 4), new Claim(other, 4));
-        assertThat(b.keeper.confirm(a.id, claims)).containsExactly(cluster.group);
-        assertThat(b.keeper.confirm(a.id, List.of(new Claim(cluster.group, 3)))).isEmpty();
-        assertThat(b.keeper.confirm(a.id, List.of(new Claim(cluster.group, 5)))).isEmpty();
+        assertThat(b.keeper.confirm(a.id, Question.CURRENT, claims)).containsExactly(cluster.group);
+        assertThat(b.keeper.confirm(a.id, Question.CURRENT, List.of(new Claim(cluster.group, 3))))
+                .isEmpty();
+        assertThat(b.keeper.confirm(a.id, Question.CURRENT, List.of(new Claim(cluster.group, 5))))
+                .isEmpty();
         b.configurations = List.of(Set.of(a.id, c.id));
-        assertThat(b.keeper.confirm(a.id, claims)).isEmpty();
+        assertThat(b.keeper.confirm(a.id, Question.CURRENT, claims)).isEmpty();
         b.configurations = List.of(Set.of(a.id, b.id, c.id));
         b.alive = false;
-        assertThat(b.keeper.confirm(a.id, claims)).isEmpty();
+        assertThat(b.keeper.confirm(a.id, Question.CURRENT, claims)).isEmpty();
     }
 
     @Test

@@ -174,13 +174,18 @@ final class TestCluster implements AutoCloseable {
 
     /** Short elections, so that tests that stop leaders take little time. */
     static RaftHostConfig quick(RaftHostConfig config) {
+        return withTimes(config, Duration.ofMillis(300), Duration.ofMillis(300));
+    }
+
+    static RaftHostConfig withTimes(
+            RaftHostConfig config, Duration electionTimeout, Duration lease) {
         return new RaftHostConfig(
                 config.peerId(),
                 config.storageDir(),
                 config.address(),
-                Duration.ofMillis(300),
-                Duration.ofMillis(600),
-                Duration.ofMillis(300),
+                electionTimeout,
+                electionTimeout.multipliedBy(2),
+                lease,
                 Duration.ofMillis(60),
                 config.maxEntryBytes(),
                 config.maxEntriesInFlight(),
@@ -190,14 +195,15 @@ final class TestCluster implements AutoCloseable {
                 config.connections());
     }
 
-    private CompletableFuture<Set<UUID>> ask(UUID from, UUID to, List<ReadLease.Claim> claims) {
+    private CompletableFuture<Set<UUID>> ask(
+            UUID from, UUID to, ReadLease.Question question, List<ReadLease.Claim> claims) {
         Node sender = node(from);
         Node receiver = node(to);
         RaftHost host = receiver.host;
         if (host == null || !receiver.leaseAnswers || !sender.leaseAnswers) {
             return CompletableFuture.failedFuture(new IOException("unreachable"));
         }
-        return CompletableFuture.completedFuture(host.readLease().confirm(from, claims));
+        return CompletableFuture.completedFuture(host.readLease().confirm(from, question, claims));
     }
 
     Node node(UUID id) {

@@ -181,7 +181,7 @@ public final class ClusterMember implements AutoCloseable {
         handlers.replaceAll(securityServices::guarded);
         handlers.replaceAll(metrics.requests()::measured);
         handlers.putAll(securityServices.handlers());
-        handlers.put(Opcode.LEASE_CLAIMS, replicas.leaseHandler());
+        handlers.putAll(replicas.leaseHandlers());
         return NativeServer.start(
                 NativeServerConfig.at(config.nativeAddress()),
                 loops,

@@ -147,9 +147,9 @@ final class ReplicaServices {
         return handlers;
     }
 
-    RequestHandler leaseHandler() {
+    Map<Opcode, RequestHandler> leaseHandlers() {
         HostedGroups hosted = groups.orElseThrow();
-        return LeaseChannel.handler(
+        return LeaseChannel.handlers(
                 this::readLease,
                 dataDir -> hosted.room(dataDir) == Room.LOW,
                 ByteBufAllocator.DEFAULT);

@@ -9,10 +9,13 @@ import io.mirach.protocol.cluster.LeaseClaimsCodec;
 import io.mirach.protocol.cluster.LeaseConfirmations;
 import io.mirach.raft.ReadLease;
 import io.mirach.raft.ReadLease.Claim;
+import io.mirach.raft.ReadLease.Question;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.time.Duration;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -61,7 +64,8 @@ public final class LeaseChannel implements ReadLease.Channel {
     }
 
     @Override
-    public CompletableFuture<Set<UUID>> ask(UUID from, UUID to, List<Claim> claims) {
+    public CompletableFuture<Set<UUID>> ask(
+            UUID from, UUID to, Question question, List<Claim> claims) {
         Optional<String> address = addressOfDataDir.apply(to);
         if (address.isEmpty()) {
             return CompletableFuture.failedFuture(
@@ -74,13 +78,20 @@ public final class LeaseChannel implements ReadLease.Channel {
                         .toList();
         ByteBuf body = LeaseClaimsCodec.encode(new LeaseClaims(from, to, named), allocator);
         return connections
-                .request(address.get(), Opcode.LEASE_CLAIMS, body, ANSWER_TIMEOUT)
+                .request(address.get(), opcode(question), body, ANSWER_TIMEOUT)
                 .thenApply(
                         reply -> {
                             LeaseConfirmations answer = LeaseClaimsCodec.decodeConfirmations(reply);
                             roomListener.heard(to, groups(claims), answer.roomIsLow());
                             return answer.groups();
                         });
+    }
+
+    private static Opcode opcode(Question question) {
+        return switch (question) {
+            case CURRENT -> Opcode.LEASE_CLAIMS;
+            case GIVEN_UP -> Opcode.LEASES_GIVEN_UP;
+        };
     }
 
     private static Set<UUID> groups(List<Claim> claims) {
@@ -93,7 +104,19 @@ public final class LeaseChannel implements ReadLease.Channel {
      * @param leaseOfDataDir the leases of a data dir of this node; without one nothing is confirmed
      * @param roomIsLow whether a data dir of this node is short of room
      */
-    public static RequestHandler handler(
+    public static Map<Opcode, RequestHandler> handlers(
+            Function<UUID, Optional<ReadLease>> leaseOfDataDir,
+            Predicate<UUID> roomIsLow,
+            ByteBufAllocator allocator) {
+        Map<Opcode, RequestHandler> handlers = new EnumMap<>(Opcode.class);
+        for (Question question : Question.values()) {
+            handlers.put(opcode(question), handler(question, leaseOfDataDir, roomIsLow, allocator));
+        }
+        return handlers;
+    }
+
+    private static RequestHandler handler(
+            Question question,
             Function<UUID, Optional<ReadLease>> leaseOfDataDir,
             Predicate<UUID> roomIsLow,
             ByteBufAllocator allocator) {
@@ -106,7 +129,7 @@ public final class LeaseChannel implements ReadLease.Channel {
             Set<UUID> confirmed =
                     leaseOfDataDir
                             .apply(message.to())
-                            .map(lease -> lease.confirm(message.from(), claims))
+                            .map(lease -> lease.confirm(message.from(), question, claims))
                             .orElse(Set.of());
             return CompletableFuture.completedFuture(
                     LeaseClaimsCodec.encode(

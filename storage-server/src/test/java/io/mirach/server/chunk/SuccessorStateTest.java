@@ -74,7 +74,7 @@ class SuccessorStateTest {
                 RatisHost.start(
                         RaftHostConfig.defaults(self.id(), folder.resolve("raft"), self.address()),
                         new Machines(),
-                        (from, to, claims) -> new CompletableFuture<>(),
+                        (from, to, question, claims) -> new CompletableFuture<>(),
                         (what, cause) -> {});
     }
 

@@ -15,6 +15,7 @@ import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.Hello;
 import io.mirach.raft.ReadLease;
+import io.mirach.raft.ReadLease.Question;
 import io.mirach.tls.Authenticator;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -455,16 +456,14 @@ class NativeServerTest {
         UUID group = new UUID(9, 9);
         List<ReadLease.Claim> seen = new ArrayList<>();
         ReadLease lease =
-                new ReadLease() {
-                    @Override
-                    public Set<UUID> confirm(UUID from, List<Claim> claims) {
-                        seen.addAll(claims);
-                        return from.equals(other) ? Set.of(group) : Set.of();
-                    }
+                (from, question, asked) -> {
+                    seen.addAll(asked);
+                    UUID confirmed = question == Question.CURRENT ? group : other;
+                    return from.equals(other) ? Set.of(confirmed) : Set.of();
                 };
         server.close();
-        RequestHandler handler =
-                LeaseChannel.handler(
+        Map<Opcode, RequestHandler> handlers =
+                LeaseChannel.handlers(
                         dir -> dir.equals(mine) ? Optional.of(lease) : Optional.empty(),
                         mine::equals,
                         UnpooledByteBufAllocator.DEFAULT);
@@ -472,7 +471,7 @@ class NativeServerTest {
                 NativeServer.start(
                         NativeServerConfig.at(NodeAddress.parse("127.0.0.1:0")),
                         loops,
-                        Map.of(Opcode.LEASE_CLAIMS, handler),
+                        handlers,
                         "node-1",
                         () -> Optional.of(CLUSTER),
                         Authenticator.open());
@@ -489,10 +488,12 @@ class NativeServerTest {
                         UnpooledByteBufAllocator.DEFAULT);
         List<ReadLease.Claim> claims =
                 List.of(new ReadLease.Claim(group, 3), new ReadLease.Claim(other, 4));
-        assertThat(channel.ask(other, mine, claims).join()).containsExactly(group);
+        assertThat(channel.ask(other, mine, Question.CURRENT, claims).join())
+                .containsExactly(group);
         assertThat(seen).isEqualTo(claims);
-        assertThat(channel.ask(mine, group, claims).join()).isEmpty();
-        assertThat(channel.ask(mine, other, claims)).isCompletedExceptionally();
+        assertThat(channel.ask(mine, group, Question.CURRENT, claims).join()).isEmpty();
+        assertThat(channel.ask(mine, other, Question.CURRENT, claims)).isCompletedExceptionally();
         assertThat(room).containsExactly(mine + " 2 true", group + " 2 false");
+        assertThat(channel.ask(other, mine, Question.GIVEN_UP, claims).join()).containsOnly(other);
     }
 }
