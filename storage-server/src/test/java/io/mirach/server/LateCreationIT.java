@@ -76,7 +76,8 @@ class LateCreationIT {
                         dir.id(),
                         group.id(),
                         group.raftGroupId(),
-                        List.of(new ReplicaOrder.Member(dir.id(), dir.raftAddress())));
+                        List.of(new ReplicaOrder.Member(dir.id(), dir.raftAddress())),
+                        Optional.empty());
         try {
             connections
                     .request(

@@ -44,7 +44,10 @@ record GuardedReplicas(RatisGroups groups) implements VoteGuard.Replicas {
     }
 
     @Override
-    public void asks(UUID groupId) {
-        groups.find(groupId).ifPresent(RatisGroup::prepareElection);
+    public void asks(UUID groupId) throws IOException {
+        Optional<RatisGroup<?>> group = groups.find(groupId);
+        if (group.isPresent()) {
+            group.get().prepareElection();
+        }
     }
 }

@@ -304,6 +304,8 @@ final class RatisGroup<R>
         Path current = storage.getStorageDir().getCurrentDir().toPath();
         if (initial.isPresent()) {
             InitialMembers.write(initial.get(), current);
+            long untilNanos = host.nanoTime() + host.config().electionTimeoutMax().toNanos();
+            initial.get().firstLeader().ifPresent(first -> votingRight.yieldTo(first, untilNanos));
         }
         Rebirth.read(current).ifPresent(rebirth -> votingRight.bornAt(rebirth.configuration()));
         members.open(current);
@@ -420,8 +422,11 @@ final class RatisGroup<R>
         return view.hasMembers();
     }
 
-    /** This replica is about to ask for votes. */
-    void prepareElection() {
+    /** This replica is about to ask for votes; throws if it must not yet. */
+    void prepareElection() throws IOException {
+        if (votingRight.yields(host.nanoTime())) {
+            throw new IOException("another replica is to lead " + groupId + " first");
+        }
         JointMembers.prepare(division);
     }
 

@@ -2,6 +2,7 @@ package io.mirach.raft.ratis;
 
 import java.io.IOException;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.UUID;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
@@ -32,6 +33,7 @@ final class VotingRight {
     // Configurations up to this index are of a former life; -1 if there was none.
     private volatile long bornAt = -1;
     private volatile boolean excluded;
+    private volatile OptionalLong yieldsUntilNanos = OptionalLong.empty();
     // What Ratis was told last. Written by the propose thread.
     private volatile boolean paused;
 
@@ -43,6 +45,19 @@ final class VotingRight {
     /** This replica was made anew behind the configuration at {@code index}. */
     void bornAt(long index) {
         bornAt = index;
+    }
+
+    /** The group is new, and one replica has a head start in its first election. */
+    void yieldTo(UUID firstLeader, long untilNanos) {
+        if (!firstLeader.equals(self)) {
+            yieldsUntilNanos = OptionalLong.of(untilNanos);
+        }
+    }
+
+    /** Whether that is another replica, and its head start lasts. */
+    boolean yields(long nowNanos) {
+        return view.currentTerm() == 0
+                && yieldsUntilNanos.stream().anyMatch(until -> nowNanos - until < 0);
     }
 
     boolean isLearning() {

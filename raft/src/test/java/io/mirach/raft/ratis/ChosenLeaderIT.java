@@ -3,13 +3,19 @@ package io.mirach.raft.ratis;
 import static io.mirach.raft.ratis.TestCluster.command;
 import static io.mirach.raft.ratis.TestCluster.get;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.mirach.raft.RaftGroupMembers;
 import io.mirach.raft.RaftHostConfig;
 import io.mirach.raft.ratis.TestCluster.Node;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -33,6 +39,65 @@ class ChosenLeaderIT {
             }
             assertThat(cluster.converged(group)).containsExactly("one", "two", "three");
         }
+    }
+
+    @Test
+    void successorAnswersNothingBeforeItsStateMachineKnowsThatItLeads() {
+        try (TestCluster cluster = new TestCluster(directory, 3, ChosenLeaderIT::patient)) {
+            UUID group = cluster.createGroup();
+            Node old = cluster.leader(group);
+            Node next = cluster.followers(group).get(0);
+            CompletableFuture<Void> heard = new CompletableFuture<>();
+            next.machine(group).roleHeard = heard;
+            try {
+                get(old.log(group).transferLeadership(next.id));
+                CompletableFuture<Void> read = next.log(group).readable(false);
+
+                await().during(Duration.ofSeconds(1)).until(() -> !read.isDone());
+                heard.complete(null);
+                get(read);
+            } finally {
+                heard.complete(null);
+            }
+        }
+    }
+
+    @Test
+    void newGroupsElectWhoWasChosen() {
+        try (TestCluster cluster = new TestCluster(directory, 3, ChosenLeaderIT::patient)) {
+            Map<UUID, Node> chosen = new HashMap<>();
+            for (int i = 0; i < 6; i++) {
+                Node first = cluster.nodes.get(i % 3);
+                RaftGroupMembers members = createOnAllBut(first, cluster);
+                get(first.host.createGroup(members));
+                chosen.put(members.groupId(), first);
+            }
+
+            chosen.forEach((group, first) -> assertThat(cluster.leader(group)).isSameAs(first));
+        }
+    }
+
+    @Test
+    void anotherLeadsIfTheChosenOneNeverComes() {
+        try (TestCluster cluster = new TestCluster(directory, 3, TestCluster::quick)) {
+            Node first = cluster.nodes.get(0);
+            first.stop();
+
+            UUID group = createOnAllBut(first, cluster).groupId();
+
+            get(cluster.leader(group).log(group).propose(command("without it")));
+            assertThat(cluster.converged(group)).containsExactly("without it");
+        }
+    }
+
+    private static RaftGroupMembers createOnAllBut(Node first, TestCluster cluster) {
+        UUID group = UUID.randomUUID();
+        var members =
+                new RaftGroupMembers(group, cluster.members(group).peers(), Optional.of(first.id));
+        cluster.nodes.stream()
+                .filter(node -> node != first)
+                .forEach(node -> get(node.host.createGroup(members)));
+        return members;
     }
 
     /** Nobody waits this lease out, and a busy machine brings no elections. */

@@ -19,14 +19,23 @@ public final class ReplicaOrder {
         }
     }
 
-    /** CREATE_REPLICA: create the receiver's replica of a new group. Idempotent. */
+    /**
+     * CREATE_REPLICA: create the receiver's replica of a new group. Idempotent.
+     *
+     * @param firstLeader the data dir that should lead; older releases name none
+     */
     public record Create(
-            UUID dataDir, PlacementGroupId group, UUID raftGroupId, List<Member> members) {
+            UUID dataDir,
+            PlacementGroupId group,
+            UUID raftGroupId,
+            List<Member> members,
+            Optional<UUID> firstLeader) {
         public Create {
             Objects.requireNonNull(dataDir, "dataDir");
             Objects.requireNonNull(group, "group");
             Objects.requireNonNull(raftGroupId, "raftGroupId");
             members = List.copyOf(members);
+            Objects.requireNonNull(firstLeader, "firstLeader");
         }
     }
 

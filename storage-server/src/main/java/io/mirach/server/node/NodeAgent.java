@@ -100,7 +100,8 @@ public final class NodeAgent {
 
     private CompletableFuture<Void> create(ReplicaOrder.Create order) {
         RaftGroupMembers members =
-                new RaftGroupMembers(order.raftGroupId(), peers(order.members()));
+                new RaftGroupMembers(
+                        order.raftGroupId(), peers(order.members()), order.firstLeader());
         return groups.create(order.dataDir(), order.group(), members)
                 .thenRun(() -> groups.serve(order.dataDir(), order.group(), order.raftGroupId()));
     }

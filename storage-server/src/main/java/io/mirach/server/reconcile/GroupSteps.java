@@ -26,6 +26,7 @@ import io.netty.buffer.ByteBufAllocator;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
@@ -92,7 +93,11 @@ public final class GroupSteps implements GroupStep.Taker<CompletableFuture<Void>
                             replica.dataDir(),
                             Opcode.CREATE_REPLICA,
                             new ReplicaOrder.Create(
-                                    replica.dataDir(), group.id(), group.raftGroupId(), members)));
+                                    replica.dataDir(),
+                                    group.id(),
+                                    group.raftGroupId(),
+                                    members,
+                                    Optional.of(group.preferredLeader()))));
         }
         return all(created).thenCompose(done -> log(new GroupCommand.ActivateGroup(group.id())));
     }
@@ -111,7 +116,8 @@ public final class GroupSteps implements GroupStep.Taker<CompletableFuture<Void>
                                         survivor,
                                         group.id(),
                                         group.raftGroupId(),
-                                        List.of(member(survivor))))
+                                        List.of(member(survivor)),
+                                        Optional.empty()))
                         : orderNode(
                                 survivor,
                                 Opcode.SUCCEED_REPLICA,

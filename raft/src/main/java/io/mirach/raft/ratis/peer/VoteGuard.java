@@ -53,8 +53,12 @@ public final class VoteGuard {
         /** The group's leader is heard. */
         void led(UUID groupId);
 
-        /** This host's replica is about to ask for votes. */
-        void asks(UUID groupId);
+        /**
+         * This host's replica is about to ask for votes.
+         *
+         * @throws IOException if it must not do so yet
+         */
+        void asks(UUID groupId) throws IOException;
     }
 
     /** What stands behind the guard. */
