@@ -327,10 +327,10 @@ public final class ClusterService {
                 .thenApply(reply -> null);
     }
 
-    private CompletableFuture<HeartbeatReply> heartbeat(NodeHeartbeat heartbeat) {
+    CompletableFuture<HeartbeatReply> heartbeat(NodeHeartbeat heartbeat) {
         requireLeader();
-        Optional<NodeHeartbeat> whole =
-                heartbeat.completedBy(observations.of(heartbeat.node().name()));
+        String node = heartbeat.node().name();
+        Optional<NodeHeartbeat> whole = heartbeat.completedBy(observations.of(node));
         whole.ifPresent(observations::heard);
         // An older release that leads next would take a short heartbeat for a node without
         // replicas.
@@ -340,10 +340,9 @@ public final class ClusterService {
         upgrade.tend();
         ClusterImage image = map.image();
         changed(image, heartbeat.node(), this::mayMove)
-                .ifPresent(change -> update(image.nodes().get(heartbeat.node().name()), change));
-        Map<String, Long> lastSeenMs =
-                news.lastSeenMs(heartbeat.node().name(), image.nodes().keySet());
+                .ifPresent(change -> update(image.nodes().get(node), change));
         // Nodes serve by the version that it says: one that leads no more must not say an old one.
+        // And until it is ready, what it has heard of others may be of its former leadership.
         return meta.ready()
                 .thenApply(
                         ready ->
@@ -351,7 +350,7 @@ public final class ClusterService {
                                         self.name(),
                                         self.httpAddress(),
                                         map.image().version(),
-                                        lastSeenMs,
+                                        news.lastSeenMs(node, image.nodes().keySet()),
                                         OptionalInt.of(meta.state().level().required()),
                                         stamp));
     }

@@ -19,6 +19,9 @@ public final class DirectMetaLog implements ReplicatedLog<MetaReply> {
     /** All that was logged, refused or not. */
     public final List<MetaCommand> logged = new ArrayList<>();
 
+    /** What reads wait for. */
+    public CompletableFuture<Void> ready = CompletableFuture.completedFuture(null);
+
     private final Consumer<MetaState> listener;
     private MetaState state;
 
@@ -50,7 +53,7 @@ public final class DirectMetaLog implements ReplicatedLog<MetaReply> {
 
     @Override
     public CompletableFuture<Void> readable(boolean strict) {
-        return CompletableFuture.completedFuture(null);
+        return ready;
     }
 
     @Override

@@ -1,0 +1,71 @@
+package io.mirach.server.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mirach.client.routing.ClusterRouting;
+import io.mirach.client.routing.RoutingConfig;
+import io.mirach.client.transport.EventLoops;
+import io.mirach.client.transport.NodeConnections;
+import io.mirach.client.transport.TransportConfig;
+import io.mirach.server.metadata.DirectMetaLog;
+import io.mirach.server.metadata.MetaFixtures;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** A node leads the meta group again, and still has what it heard the last time. */
+class ReturningLeaderTest {
+    private final EventLoops loops = EventLoops.start("test", 1);
+    private final NodeConnections connections =
+            new NodeConnections(loops, TransportConfig.DEFAULT, "test", Optional::empty);
+    private final DirectMetaLog log =
+            new DirectMetaLog(MetaFixtures.after(MetaFixtures.form()), state -> {});
+    private final ClusterMap map = new ClusterMap(log.state().image().orElseThrow(), loops.next());
+    private final ClusterRouting routing =
+            new ClusterRouting(map::image, connections, loops.next(), RoutingConfig.DEFAULT);
+    private long nanos;
+    private final NodeObservations observations = new NodeObservations(() -> nanos, () -> 3);
+    private final ClusterService service =
+            new ClusterService(
+                    MetaFixtures.node(1),
+                    map,
+                    new MetaGroup(() -> Optional.of(log), routing),
+                    observations,
+                    new AttachmentTerms(Duration.ofSeconds(30), () -> nanos),
+                    Clock.systemUTC());
+
+    @AfterEach
+    void end() {
+        connections.close();
+        loops.close();
+    }
+
+    @Test
+    void tellsNobodyThatOthersWereSilentMeanwhile() {
+        String other = MetaFixtures.node(2).name();
+        assertThat(beat(2).join().lastSeenMs()).containsKey(other);
+        nanos += Duration.ofMinutes(1).toNanos();
+        log.ready = new CompletableFuture<>();
+
+        CompletableFuture<HeartbeatReply> reply = beat(1);
+        observations.begin();
+        log.ready.complete(null);
+
+        assertThat(reply.join().lastSeenMs()).doesNotContainKey(other);
+    }
+
+    private CompletableFuture<HeartbeatReply> beat(int node) {
+        return service.heartbeat(
+                new NodeHeartbeat(
+                        MetaFixtures.node(node),
+                        List.of(),
+                        List.of(),
+                        List.of(),
+                        Optional.empty(),
+                        Optional.empty()));
+    }
+}
