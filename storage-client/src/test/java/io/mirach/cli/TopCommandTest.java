@@ -8,6 +8,8 @@ import io.mirach.admin.NodeSummary;
 import io.mirach.model.NodeDuty;
 import io.mirach.protocol.Json;
 import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -97,24 +99,26 @@ class TopCommandTest extends CliOnFakeServer {
 
     @Test
     void nodesThatDoNotAnswerAreNamed() throws IOException {
-        FakeAdminServer gone = new FakeAdminServer();
-        gone.close();
-        server.on(
-                "GET /v1/nodes",
-                List.of(
-                        upNode("n1", server),
-                        upNode("n2", gone),
-                        node("n3", "127.0.0.1:1", NodeSummary.State.DOWN)));
-        server.raw(METRICS, 200, page());
-        CliRun top = run("top", "--once");
-        assertThat(top.exitCode()).isZero();
-        assertThat(top.out())
-                .isEqualTo(
-                        """
+        // Nobody listens on its port, and no other test's server can take it.
+        try (Socket gone = new Socket()) {
+            gone.bind(new InetSocketAddress("127.0.0.1", 0));
+            server.on(
+                    "GET /v1/nodes",
+                    List.of(
+                            upNode("n1", server),
+                            node("n2", "127.0.0.1:" + gone.getLocalPort(), NodeSummary.State.UP),
+                            node("n3", "127.0.0.1:1", NodeSummary.State.DOWN)));
+            server.raw(METRICS, 200, page());
+            CliRun top = run("top", "--once");
+            assertThat(top.exitCode()).isZero();
+            assertThat(top.out())
+                    .isEqualTo(
+                            """
                         no volume was read or written in the last 2s
                         warning: n3 is down: what it does is missing
                         warning: n2 cannot be reached: what it does is missing
                         """);
+        }
     }
 
     @Test
