@@ -35,8 +35,8 @@ import org.slf4j.LoggerFactory;
  * </ol>
  *
  * The first leader of a group need not wait: if its first entry is the log's first, then no earlier
- * leader ever committed anything, so none had a lease. Nor need one wait to whom the leader of the
- * term right before says that it has given its lease up, after its own wait had ended.
+ * leader ever committed anything, so none had a lease. The wait also ends when the leader of the
+ * previous term says that it has given up its lease. It says so only if its own wait had ended.
  *
  * <p>{@link #confirm} and {@link #readable} are called by any thread; all else runs on the lease
  * thread.
