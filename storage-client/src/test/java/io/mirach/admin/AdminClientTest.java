@@ -90,11 +90,13 @@ class AdminClientTest {
     }
 
     @Test
-    void aNodeThatIsDownIsPassedOver() {
-        first.close();
+    void aNodeThatIsDownIsPassedOver() throws IOException {
         second.on("GET /v1/cluster", UNINITIALISED).on("DELETE /v1/volumes/vm1?now=true", "");
-        assertThat(client().cluster()).isEqualTo(UNINITIALISED);
-        client().deleteVolume("vm1");
+        try (DeadEndpoint down = new DeadEndpoint()) {
+            List<HttpEndpoint> endpoints = List.of(down.endpoint(), second.endpoint());
+            assertThat(new AdminClient(endpoints).cluster()).isEqualTo(UNINITIALISED);
+            new AdminClient(endpoints).deleteVolume("vm1");
+        }
         assertThat(second.calls())
                 .containsExactly("GET /v1/cluster", "DELETE /v1/volumes/vm1?now=true");
     }
@@ -159,15 +161,17 @@ class AdminClientTest {
     }
 
     @Test
-    void allNodesDownNamesEachOfThem() {
-        first.close();
-        second.close();
-        MirachException e = failureOf(() -> client().status());
-        assertThat(e.code()).isEqualTo(ErrorCode.UNREACHABLE);
-        assertThat(e)
-                .hasMessageContaining(first.endpoint() + ": connection refused")
-                .hasMessageContaining(second.endpoint() + ": connection refused");
-        assertThat(e.remedy()).contains("--endpoint");
+    void allNodesDownNamesEachOfThem() throws IOException {
+        try (DeadEndpoint one = new DeadEndpoint();
+                DeadEndpoint other = new DeadEndpoint()) {
+            AdminClient client = new AdminClient(List.of(one.endpoint(), other.endpoint()));
+            MirachException e = failureOf(client::status);
+            assertThat(e.code()).isEqualTo(ErrorCode.UNREACHABLE);
+            assertThat(e)
+                    .hasMessageContaining(one.endpoint() + ": connection refused")
+                    .hasMessageContaining(other.endpoint() + ": connection refused");
+            assertThat(e.remedy()).contains("--endpoint");
+        }
     }
 
     @Test

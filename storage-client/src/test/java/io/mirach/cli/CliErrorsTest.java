@@ -3,6 +3,7 @@ package io.mirach.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
+import io.mirach.admin.DeadEndpoint;
 import io.mirach.admin.FakeAdminServer;
 import io.mirach.protocol.ErrorCode;
 import java.io.IOException;
@@ -68,11 +69,11 @@ class CliErrorsTest {
 
     @Test
     void anEndpointThatNobodyServesIsUnreachable() throws IOException {
-        FakeAdminServer gone = new FakeAdminServer();
-        gone.close();
-        CliRun run = run(Map.of(), "volume", "ls", "--endpoint", gone.endpoint().toString());
-        assertThat(run.exitCode()).isEqualTo(3);
-        assertThat(run.err()).startsWith("error: UNREACHABLE: no node answered: 127.0.0.1:");
+        try (DeadEndpoint gone = new DeadEndpoint()) {
+            CliRun run = run(Map.of(), "volume", "ls", "--endpoint", gone.endpoint().toString());
+            assertThat(run.exitCode()).isEqualTo(3);
+            assertThat(run.err()).startsWith("error: UNREACHABLE: no node answered: 127.0.0.1:");
+        }
     }
 
     @ParameterizedTest

@@ -3,13 +3,12 @@ package io.mirach.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.mirach.admin.DeadEndpoint;
 import io.mirach.admin.FakeAdminServer;
 import io.mirach.admin.NodeSummary;
 import io.mirach.model.NodeDuty;
 import io.mirach.protocol.Json;
 import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -99,14 +98,12 @@ class TopCommandTest extends CliOnFakeServer {
 
     @Test
     void nodesThatDoNotAnswerAreNamed() throws IOException {
-        // Nobody listens on its port, and no other test's server can take it.
-        try (Socket gone = new Socket()) {
-            gone.bind(new InetSocketAddress("127.0.0.1", 0));
+        try (DeadEndpoint gone = new DeadEndpoint()) {
             server.on(
                     "GET /v1/nodes",
                     List.of(
                             upNode("n1", server),
-                            node("n2", "127.0.0.1:" + gone.getLocalPort(), NodeSummary.State.UP),
+                            node("n2", gone.endpoint().toString(), NodeSummary.State.UP),
                             node("n3", "127.0.0.1:1", NodeSummary.State.DOWN)));
             server.raw(METRICS, 200, page());
             CliRun top = run("top", "--once");

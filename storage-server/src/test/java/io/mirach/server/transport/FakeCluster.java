@@ -37,6 +37,7 @@ import io.mirach.protocol.data.ReadRequestCodec;
 import io.mirach.protocol.data.WriteRequest;
 import io.mirach.protocol.data.WriteRequestCodec;
 import io.mirach.protocol.data.ZeroRequestCodec;
+import io.mirach.raft.LoopbackPorts;
 import io.mirach.tls.Authenticator;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -102,9 +103,8 @@ final class FakeCluster implements AutoCloseable {
 
     FakeCluster(long volumeBytes) throws IOException {
         for (int i = 0; i < NODES; i++) {
-            addresses[i] = NodeAddress.parse("127.0.0.1:0");
+            addresses[i] = new NodeAddress("127.0.0.1", LoopbackPorts.findFree(1));
             start(i);
-            addresses[i] = servers[i].address();
         }
         change(ignored -> firstImage(volumeBytes));
         http = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 10);

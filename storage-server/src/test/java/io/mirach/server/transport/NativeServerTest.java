@@ -14,6 +14,7 @@ import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.Hello;
+import io.mirach.raft.LoopbackPorts;
 import io.mirach.raft.ReadLease;
 import io.mirach.raft.ReadLease.Question;
 import io.mirach.tls.Authenticator;
@@ -62,7 +63,10 @@ class NativeServerTest {
 
     @BeforeEach
     void start() throws IOException {
-        server = serve(NativeServerConfig.at(NodeAddress.parse("127.0.0.1:0")));
+        server =
+                serve(
+                        NativeServerConfig.at(
+                                new NodeAddress("127.0.0.1", LoopbackPorts.findFree(1))));
         connections = connect(TransportConfig.DEFAULT, Optional.of(CLUSTER));
     }
 
