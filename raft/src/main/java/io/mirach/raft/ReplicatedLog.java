@@ -85,6 +85,9 @@ public interface ReplicatedLog<R> {
     /** Whether this replica leads, as far as it knows. Never blocks. */
     boolean leads();
 
+    /** The newest term that this replica has seen. Never blocks. */
+    long currentTerm();
+
     /** Who leads, as far as this replica knows. Never blocks. */
     Optional<UUID> leader();
 

@@ -378,8 +378,13 @@ public final class ClusterService {
                 : Optional.empty();
     }
 
+    /**
+     * To a leader that has not begun, all nodes seem silent. Its lease may need the new address.
+     */
     private boolean mayMove(StorageNode known) {
-        return observations.hasLeft(known) && meta.state().level().inForce() >= 1;
+        return meta.hasBegun()
+                && observations.hasLeft(known)
+                && meta.state().level().inForce() >= 1;
     }
 
     private void update(StorageNode before, MetaCommand change) {

@@ -30,6 +30,7 @@ public final class MetaGroup {
     private final Supplier<Optional<ReplicatedLog<MetaReply>>> localLog;
     private final ClusterRouting routing;
     private volatile MetaState state = MetaState.EMPTY;
+    private volatile long begunTerm = -1;
 
     /**
      * @param localLog this node's replica of the meta group, once it has one
@@ -66,6 +67,19 @@ public final class MetaGroup {
     /** Whether this node leads the meta group. */
     public boolean leads() {
         return localLog.get().filter(ReplicatedLog::leads).isPresent();
+    }
+
+    /** This node leads in this term, and has forgotten what it observed before. */
+    public void begun(long term) {
+        begunTerm = term;
+    }
+
+    /**
+     * Whether it has {@link #begun} in the current term. That needs no lease, unlike {@link
+     * #ready}.
+     */
+    boolean hasBegun() {
+        return localLog.get().filter(log -> log.currentTerm() == begunTerm).isPresent();
     }
 
     /** The data dir that leads the meta group, as far as is known here. */

@@ -176,6 +176,7 @@ final class MetaServices implements MetadataStateMachine.Listener {
     public void roleChanged(RoleChange change) {
         if (leadership.roleChanged(change)) {
             service.upgrade().forgetClients();
+            meta.begun(change.term());
             reconciler.wake();
         }
     }

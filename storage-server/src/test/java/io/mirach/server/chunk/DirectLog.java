@@ -99,6 +99,11 @@ final class DirectLog implements ReplicatedLog<ChunkReply> {
     }
 
     @Override
+    public long currentTerm() {
+        return 1;
+    }
+
+    @Override
     public boolean leads() {
         return true;
     }

@@ -7,12 +7,19 @@ import io.mirach.client.routing.RoutingConfig;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.client.transport.TransportConfig;
+import io.mirach.model.DataDir;
+import io.mirach.model.StorageNode;
 import io.mirach.server.metadata.DirectMetaLog;
+import io.mirach.server.metadata.LevelCommand;
 import io.mirach.server.metadata.MetaFixtures;
+import io.mirach.server.metadata.NodeCommand;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -29,11 +36,12 @@ class ReturningLeaderTest {
             new ClusterRouting(map::image, connections, loops.next(), RoutingConfig.DEFAULT);
     private long nanos;
     private final NodeObservations observations = new NodeObservations(() -> nanos, () -> 3);
+    private final MetaGroup meta = new MetaGroup(() -> Optional.of(log), routing);
     private final ClusterService service =
             new ClusterService(
                     MetaFixtures.node(1),
                     map,
-                    new MetaGroup(() -> Optional.of(log), routing),
+                    meta,
                     observations,
                     new AttachmentTerms(Duration.ofSeconds(30), () -> nanos),
                     Clock.systemUTC());
@@ -58,14 +66,47 @@ class ReturningLeaderTest {
         assertThat(reply.join().lastSeenMs()).doesNotContainKey(other);
     }
 
+    /** Whoever says so elsewhere may run on a copy of its data dirs, as in a cloned VM. */
+    @Test
+    void givesANodeAnotherAddressOnlyAfterListeningForItAtTheOldOne() {
+        StorageNode known = MetaFixtures.node(2);
+        StorageNode elsewhere =
+                new StorageNode(
+                        known.name(),
+                        List.of(new DataDir(MetaFixtures.dir(2), "127.0.0.9:1")),
+                        known.nativeAddress(),
+                        known.httpAddress(),
+                        known.zone(),
+                        known.rack(),
+                        Map.of());
+        Set<UUID> dirs = LevelCommand.dataDirs(map.image().nodes().values());
+        log.log(new LevelCommand.Raising(1, dirs)).orThrow();
+        log.log(new LevelCommand.Raised(1, dirs)).orThrow();
+        log.logged.clear();
+        meta.reached(log.state());
+        meta.begun(log.term);
+        beat(known).join();
+        nanos += Duration.ofMinutes(1).toNanos();
+        log.term += 2;
+        log.ready = new CompletableFuture<>();
+
+        assertThat(beat(elsewhere)).isNotDone();
+        assertThat(log.logged).isEmpty();
+
+        observations.begin();
+        meta.begun(log.term);
+        nanos += Duration.ofMinutes(1).toNanos();
+        assertThat(beat(elsewhere)).isNotDone();
+        assertThat(log.logged).containsExactly(new NodeCommand.RelocateNode(elsewhere));
+    }
+
     private CompletableFuture<HeartbeatReply> beat(int node) {
+        return beat(MetaFixtures.node(node));
+    }
+
+    private CompletableFuture<HeartbeatReply> beat(StorageNode node) {
         return service.heartbeat(
                 new NodeHeartbeat(
-                        MetaFixtures.node(node),
-                        List.of(),
-                        List.of(),
-                        List.of(),
-                        Optional.empty(),
-                        Optional.empty()));
+                        node, List.of(), List.of(), List.of(), Optional.empty(), Optional.empty()));
     }
 }

@@ -22,6 +22,8 @@ public final class DirectMetaLog implements ReplicatedLog<MetaReply> {
     /** What reads wait for. */
     public CompletableFuture<Void> ready = CompletableFuture.completedFuture(null);
 
+    public long term = 1;
+
     private final Consumer<MetaState> listener;
     private MetaState state;
 
@@ -54,6 +56,11 @@ public final class DirectMetaLog implements ReplicatedLog<MetaReply> {
     @Override
     public CompletableFuture<Void> readable(boolean strict) {
         return ready;
+    }
+
+    @Override
+    public long currentTerm() {
+        return term;
     }
 
     @Override
