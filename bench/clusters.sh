@@ -1,0 +1,108 @@
+# shellcheck shell=sh
+# What `compare` and `groups` share: clusters of three nodes and a gateway on this machine, and fio's load on them.
+# The functions run in $work. That folder and all that they start are removed at the end.
+mirach=$(cd "$(dirname "$0")" && pwd -P)/../ops/bin/mirach
+work=$(mktemp -d)
+started=
+unset MIRACH_TOKEN MIRACH_CA
+
+# For jq. `ratios` compares round with round, and gives the median and the range.
+statistics='
+    def median: sort | (.[(length - 1) / 2 | floor] + .[length / 2 | floor]) / 2;
+    def cents: . * 100 | round / 100;
+    def ratios($own; $other; figure): [range($own | length) | ($own[.] | figure) / ($other[.] | figure)]
+        | "\(median | cents) (\(min | cents)-\(max | cents))";'
+
+cleanup() {
+    # shellcheck disable=SC2086 # a list of numbers
+    [ -z "$started" ] || kill $started 2>/dev/null || true
+    wait
+    rm -rf "$work"
+}
+trap cleanup EXIT
+trap 'exit 130' INT TERM
+
+require() { # PROGRAM...
+    for program in "$@"; do
+        command -v "$program" >/dev/null || { echo "$program is not installed" >&2 && exit 2; }
+    done
+    "$mirach" --version >/dev/null # It may have to build.
+}
+
+serve() { # NAME COMMAND...; NAME is a kind of server, perhaps with a dash and a number
+    name=$1
+    shift
+    "$@" >"$name.log" 2>&1 &
+    started="$! $started"
+    echo "/proc/$!/stat" >>"${name%-*}.stats"
+}
+
+start() { # node|gateway NAME; its configuration comes on standard input
+    { echo "name: $2" && cat; } >"$2.yaml"
+    serve "$2" "$mirach" "$1" start --config "$2.yaml"
+}
+
+await() { # COMMAND...
+    for _ in $(seq 120); do
+        "$@" >answer 2>&1 && return
+        sleep 1
+    done
+    echo "gave up on '$*': $(cat answer)" >&2
+    exit 1
+}
+
+nodes() { # KIND NETWORK [DATA_DIRS [SETTING]]
+    for n in 1 2 3; do
+        start node "$1-$n" <<END
+data-dirs: [$(for dir in $(seq "${3:-1}"); do echo "$work/$1-disk-$n-$dir"; done | paste -sd,)]
+${4:-}
+$([ "$1" != closed ] || echo "state-dir: $work/state-$n")
+http-address: $2.$n:7480
+native-address: $2.$n:7481
+raft-address: $2.$n:7482
+END
+    done
+    for n in 1 2 3; do await curl -fs --noproxy '*' "http://$2.$n:7480/healthz"; done
+    export MIRACH_ENDPOINT="$2.1:7480,$2.2:7480,$2.3:7480"
+}
+
+gateway() { # KIND [SETTING]
+    start gateway "$1" <<END
+endpoints: [$MIRACH_ENDPOINT]
+listen: [unix://$work/$1.sock]
+state-dir: $work/state-$1
+${2:-}
+END
+}
+
+ticks() { # KIND: CPU time of its servers so far
+    xargs sed 's/^.*) //' <"$1.stats" | awk '{ sum += $12 + $13 } END { print sum }'
+}
+
+load() { # KIND JOB ARGS...: a line of JSON; times are in microseconds, and CPU includes fio's
+    target=$1 mode=${2%%:*} rest=${2#*:}
+    shift 2
+    if [ -f "$target.engine" ]; then
+        # shellcheck disable=SC2046 # they are words
+        set -- $(tr -d '\r' <"$target.engine") "$@"
+    else
+        set -- --ioengine=nbd --uri="nbd+unix:///measured?socket=$work/$target.sock" "$@"
+    fi
+    before=$(ticks "$target")
+    fio --name=job --size=1g --refill_buffers --norandommap --randrepeat=0 --rw="$mode" --bs="${rest%:*}" \
+        --iodepth="${rest#*:}" --lat_percentiles=1 --unified_rw_reporting=mixed --output-format=json "$@" >report
+    sed -n '/^{/,$p' report | jq -c --argjson servers "$((($(ticks "$target") - before) * 1000000 / $(getconf CLK_TCK)))" '
+        .jobs[0] | ((.usr_cpu + .sys_cpu) * .job_runtime * 10) as $fio | .mixed
+        | {rate: .iops, cpu: (($servers + $fio) / .total_ios), p99: (.lat_ns.percentile["99.000000"] / 1000),
+            p999: (.lat_ns.percentile["99.900000"] / 1000), longest: (.lat_ns.max / 1000)}'
+}
+
+fill() { # KIND
+    load "$1" write:128k:16 >/dev/null
+}
+
+volume() { # KIND
+    await "$mirach" volume create measured --size 1GiB
+    await "$mirach" attach measured --gateway "$1"
+    fill "$1"
+}
