@@ -15,6 +15,9 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -26,11 +29,13 @@ public final class EventLoops implements AutoCloseable {
     private static final long CLOSE_TIMEOUT_SECONDS = 5;
 
     private final EventLoopGroup group;
+    private final List<EventLoop> loops = new ArrayList<>();
     private final boolean epoll;
 
     private EventLoops(EventLoopGroup group, boolean epoll) {
         this.group = group;
         this.epoll = epoll;
+        group.forEach(loop -> loops.add((EventLoop) loop));
     }
 
     /**
@@ -64,6 +69,16 @@ public final class EventLoops implements AutoCloseable {
 
     public EventLoop next() {
         return group.next();
+    }
+
+    /** The one that the caller runs on, if any. */
+    Optional<EventLoop> current() {
+        for (EventLoop loop : loops) {
+            if (loop.inEventLoop()) {
+                return Optional.of(loop);
+            }
+        }
+        return Optional.empty();
     }
 
     public boolean isEpoll() {

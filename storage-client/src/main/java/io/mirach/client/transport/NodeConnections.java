@@ -7,6 +7,7 @@ import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.tls.Credentials;
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.EventLoop;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.Map;
@@ -19,8 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One connection per node, made when something is to be sent and made again when it broke.
- * Thread-safe; never blocks.
+ * Connections to nodes, made when something is to be sent and made again when they broke. An event
+ * loop that reads or writes blocks has its own to each node, so that no request changes threads.
+ * All else shares one per node. Thread-safe; never blocks.
  */
 public final class NodeConnections implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeConnections.class);
@@ -28,13 +30,16 @@ public final class NodeConnections implements AutoCloseable {
     // An address that cannot be reached is tried no more often than this, however many ask.
     private static final long RECONNECT_PAUSE_NANOS = Duration.ofMillis(50).toNanos();
 
+    private record Route(String address, EventLoop loop) {}
+
     private record Entry(NodeConnection connection, long openedNanos) {}
 
     private final EventLoops loops;
     private final TransportConfig config;
     private final String self;
     private final Supplier<Optional<UUID>> clusterId;
-    private final Map<String, Entry> byAddress = new ConcurrentHashMap<>();
+    private final Map<Route, Entry> byRoute = new ConcurrentHashMap<>();
+    private final Map<String, Route> sharedRoutes = new ConcurrentHashMap<>();
     private final NodeNames names = new NodeNames(NodeAddress::resolve);
     private volatile Optional<RoundTrips> roundTrips = Optional.empty();
     private volatile boolean closed;
@@ -68,7 +73,7 @@ public final class NodeConnections implements AutoCloseable {
             String address, Opcode opcode, ByteBuf body, Duration timeout) {
         NodeConnection connection;
         try {
-            connection = connectionTo(address);
+            connection = connectionOf(route(address, opcode));
         } catch (MirachException e) {
             body.release();
             return CompletableFuture.failedFuture(e);
@@ -99,19 +104,27 @@ public final class NodeConnections implements AutoCloseable {
         roundTrips = Optional.of(listener);
     }
 
-    private NodeConnection connectionTo(String address) {
-        Entry entry = byAddress.get(address);
+    private Route route(String address, Opcode opcode) {
+        boolean forBlocks =
+                opcode == Opcode.READ || opcode == Opcode.WRITE || opcode == Opcode.ZERO;
+        Optional<EventLoop> own = forBlocks ? loops.current() : Optional.empty();
+        return own.isPresent()
+                ? new Route(address, own.get())
+                : sharedRoutes.computeIfAbsent(address, first -> new Route(address, loops.next()));
+    }
+
+    private NodeConnection connectionOf(Route route) {
+        Entry entry = byRoute.get(route);
         if (entry != null && entry.connection().closedBy().isEmpty()) {
             return entry.connection();
         }
-        NodeAddress parsed = NodeAddress.parse(address);
+        NodeAddress parsed = NodeAddress.parse(route.address());
         long now = System.nanoTime();
-        return byAddress
-                .compute(address, (key, current) -> current(parsed, current, now))
+        return byRoute.compute(route, (key, current) -> current(parsed, route.loop(), current, now))
                 .connection();
     }
 
-    private Entry current(NodeAddress address, Entry current, long now) {
+    private Entry current(NodeAddress address, EventLoop loop, Entry current, long now) {
         if (closed) {
             throw new MirachException(ErrorCode.SHUTTING_DOWN, "connections are closed");
         }
@@ -131,7 +144,7 @@ public final class NodeConnections implements AutoCloseable {
                         config,
                         self,
                         clusterId,
-                        loops.next(),
+                        loop,
                         new RoundTripProbe(() -> roundTrips));
         open(connection, address);
         return new Entry(connection, now);
@@ -160,6 +173,6 @@ public final class NodeConnections implements AutoCloseable {
         closed = true;
         names.close();
         MirachException cause = new MirachException(ErrorCode.UNREACHABLE, "closed by this side");
-        byAddress.values().forEach(entry -> entry.connection().close(cause));
+        byRoute.values().forEach(entry -> entry.connection().close(cause));
     }
 }

@@ -8,13 +8,13 @@ import java.time.Duration;
  * How a node serves the native protocol.
  *
  * @param bindAddress where it listens; port 0 takes a free one
- * @param maxConnections more are closed at once
+ * @param maxConnections more are closed at once; a gateway has one for each of its threads
  * @param maxBytesInFlight of one connection: bodies of requests being answered and of replies not
  *     yet sent, reads counted by what they ask for; beyond it nothing more is read from it. Larger
  *     than what one client keeps in flight, so that only a misbehaving one meets it.
  * @param maxRequestsInFlight of one connection; beyond it nothing more is read from it
  * @param maxBytesInAll of all connections, counted in the same way; beyond it, and beyond half of
- *     it for one connection, reads and writes are refused with BACK_PRESSURED
+ *     it for one peer, reads and writes are refused with BACK_PRESSURED
  * @param helloTimeout a connection that has not said HELLO by then is closed
  * @param stallTimeout a connection whose peer takes no byte of its replies for so long is closed
  */
@@ -44,7 +44,7 @@ public record NativeServerConfig(
     public static NativeServerConfig at(NodeAddress bindAddress) {
         return new NativeServerConfig(
                 bindAddress,
-                4096,
+                16_384,
                 128L << 20,
                 32_768,
                 DEFAULT_BYTES_IN_ALL,

@@ -24,6 +24,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOutboundBuffer;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -51,12 +52,11 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
     private final Visitor visitor;
     private final NativeServerConfig config;
     private final RequestRoutes routes;
-    private final RequestMemory memory;
+    private final RequestMemory.Account memory;
     private final WriteBatch<Reply> outbox;
     private String peer = "";
     private boolean greeted;
     private boolean closing;
-    private long bytesInFlight;
     private int requestsInFlight;
     // Of replies, since the connection was made.
     private long enqueuedBytes;
@@ -81,7 +81,7 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
         }
         this.config = config;
         this.routes = routes;
-        this.memory = memory;
+        this.memory = memory.newAccount();
         this.outbox =
                 new WriteBatch<>(
                         channel.eventLoop(),
@@ -120,7 +120,7 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
         if (frame.opcode() == Opcode.READ.number()) {
             charge += ReadRequestCodec.replyBytesAtMost(frame.body());
         }
-        charge(charge);
+        memory.add(charge);
         requestsInFlight++;
         regulate();
         answer(frame, charge);
@@ -142,7 +142,7 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
             reply(frame, charge, Unpooled.EMPTY_BUFFER);
             return;
         }
-        if (isData(frame.opcode()) && !memory.admits(bytesInFlight, charge)) {
+        if (isData(frame.opcode()) && !memory.admits(charge)) {
             frame.body().release();
             refuse(
                     frame,
@@ -193,11 +193,6 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
      */
     private static boolean isData(int opcode) {
         return opcode == Opcode.WRITE.number() || opcode == Opcode.READ.number();
-    }
-
-    private void charge(long change) {
-        bytesInFlight += change;
-        memory.add(change);
     }
 
     private void hello(Frame frame, long charge) {
@@ -252,6 +247,10 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
         greeted = true;
         frames.limit(Frame.MAX_BODY_BYTES);
         peer = theirs.from();
+        if (channel.remoteAddress() instanceof InetSocketAddress remote) {
+            Runnable leave = memory.join(remote.getAddress(), peer);
+            channel.closeFuture().addListener(closed -> leave.run());
+        }
         reply(frame, charge, JsonBody.encode(ours, channel.alloc()));
     }
 
@@ -310,12 +309,12 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
     private void write(Reply reply) {
         long size = reply.body().readableBytes();
         // From now on what waits to be sent is charged, and no longer what was asked for.
-        charge(size - reply.chargedBytes());
+        memory.add(size - reply.chargedBytes());
         requestsInFlight--;
         if (size > Frame.MAX_BODY_BYTES) {
             LOG.error("reply of {} bytes to opcode {} fits no frame", size, reply.opcode());
             reply.body().release();
-            charge(-size);
+            memory.add(-size);
             write(tooLarge(reply));
             return;
         }
@@ -346,7 +345,7 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
         // reply has.
         lastWritten.addListener(
                 done -> {
-                    charge(-sent);
+                    memory.add(-sent);
                     regulate();
                 });
         if (closing) {
@@ -396,11 +395,11 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
     private void regulate() {
         boolean reading = channel.config().isAutoRead();
         if (reading
-                && (bytesInFlight > config.maxBytesInFlight()
+                && (memory.ownBytes() > config.maxBytesInFlight()
                         || requestsInFlight > config.maxRequestsInFlight())) {
             channel.config().setAutoRead(false);
         } else if (!reading
-                && bytesInFlight <= config.maxBytesInFlight() / 2
+                && memory.ownBytes() <= config.maxBytesInFlight() / 2
                 && requestsInFlight <= config.maxRequestsInFlight() / 2) {
             channel.config().setAutoRead(true);
         }

@@ -63,10 +63,8 @@ class NativeServerTest {
 
     @BeforeEach
     void start() throws IOException {
-        server =
-                serve(
-                        NativeServerConfig.at(
-                                new NodeAddress("127.0.0.1", LoopbackPorts.findFree(1))));
+        int port = LoopbackPorts.findFree(1);
+        server = serve(NativeServerConfig.at(new NodeAddress("127.0.0.1", port)));
         connections = connect(TransportConfig.DEFAULT, Optional.of(CLUSTER));
     }
 
@@ -490,8 +488,7 @@ class NativeServerTest {
                         (dir, groups, roomIsLow) ->
                                 room.add(dir + " " + groups.size() + " " + roomIsLow),
                         UnpooledByteBufAllocator.DEFAULT);
-        List<ReadLease.Claim> claims =
-                List.of(new ReadLease.Claim(group, 3), new ReadLease.Claim(other, 4));
+        var claims = List.of(new ReadLease.Claim(group, 3), new ReadLease.Claim(other, 4));
         assertThat(channel.ask(other, mine, Question.CURRENT, claims).join())
                 .containsExactly(group);
         assertThat(seen).isEqualTo(claims);

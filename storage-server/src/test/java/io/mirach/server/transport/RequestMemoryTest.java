@@ -22,6 +22,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
+import io.netty.util.concurrent.EventExecutor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -90,7 +91,8 @@ class RequestMemoryTest {
 
     private NodeConnections peer() {
         NodeConnections peer =
-                new NodeConnections(loops, TransportConfig.DEFAULT, "test", Optional::empty);
+                new NodeConnections(
+                        loops, TransportConfig.DEFAULT, "peer-" + peers.size(), Optional::empty);
         peers.add(peer);
         return peer;
     }
@@ -149,15 +151,34 @@ class RequestMemoryTest {
     }
 
     @Test
+    void theConnectionsOfOnePeerShareItsHalf() throws Exception {
+        serve(8 * MIB, LONG, (caller, body) -> hold(body));
+        NodeConnections greedy = peer();
+        List<CompletableFuture<ByteBuf>> admitted = new ArrayList<>();
+        for (EventExecutor loop : loops.group()) {
+            admitted.addAll(loop.submit(() -> List.of(write(greedy), write(greedy))).get());
+            await().until(() -> held.size() == admitted.size());
+        }
+        assertThat(server.orElseThrow().connectionCount()).isEqualTo(2);
+        assertRefused(write(greedy));
+
+        admitted.add(write(peer()));
+        await().until(() -> held.size() == 5);
+        assertThat(admitted).noneMatch(CompletableFuture::isDone);
+    }
+
+    @Test
     void aRequestThatIsAloneIsAdmittedHoweverLargeItIs() {
         RequestMemory memory = new RequestMemory(8);
-        memory.add(10);
-        assertThat(memory.admits(10, 10)).isTrue();
-        memory.add(1);
-        assertThat(memory.admits(1, 1)).isFalse();
-        assertThat(memory.admits(11, 1)).isFalse();
-        memory.add(-10);
-        assertThat(memory.admits(1, 1)).isTrue();
+        RequestMemory.Account large = memory.newAccount();
+        RequestMemory.Account small = memory.newAccount();
+        large.add(10);
+        assertThat(large.admits(10)).isTrue();
+        small.add(1);
+        assertThat(small.admits(1)).isFalse();
+        assertThat(large.admits(1)).isFalse();
+        large.add(-10);
+        assertThat(small.admits(1)).isTrue();
         assertThat(memory.bytes()).isEqualTo(1);
     }
 

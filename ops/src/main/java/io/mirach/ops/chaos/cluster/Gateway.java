@@ -48,6 +48,7 @@ public final class Gateway implements AutoCloseable {
                     listen: ["unix://%s"]
                     state-dir: %s
                     auto-attach: true
+                    limits: {threads: 4}
                     """
                             .formatted(NAME, String.join(", ", endpoints), socket, stateDir));
         } catch (IOException e) {
