@@ -1,8 +1,6 @@
 package io.mirach.server.chunk;
 
 import io.mirach.model.Block;
-import io.mirach.model.BlockRange;
-import io.mirach.model.LayerId;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
@@ -29,8 +27,6 @@ import io.mirach.raft.ReplicatedLog;
 import io.mirach.server.store.ChunkStore;
 import io.mirach.server.store.failure.DamagedBlockException;
 import io.mirach.server.store.failure.StoreException;
-import io.mirach.server.store.read.AllocatedRuns;
-import io.mirach.server.store.read.BlocksRead;
 import io.mirach.server.transport.RequestHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -38,14 +34,12 @@ import io.netty.buffer.Unpooled;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.EnumMap;
-import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -306,111 +300,22 @@ public final class ChunkService implements AutoCloseable {
     private CompletableFuture<ReadReply> read(ReadRequest request, boolean contentStays) {
         ReadTarget target =
                 new ReadTarget(request.volume(), request.epoch(), request.layer(), contentStays);
-        return onReader(
+        return whenReadable(
                 request.placementGroup(),
-                target,
                 request.strict(),
-                request.blockCount(),
-                (group, tables) -> {
-                    VolumeState state = target.state(tables);
-                    List<LayerId> chain = target.chain(tables, state);
-                    target.checkBlocks(state, request.firstBlock(), request.blockCount());
-                    BlocksRead blocks =
-                            group.machine()
-                                    .store()
-                                    .read(
-                                            chain,
-                                            state.volume().blocksPerExtent(),
-                                            request.firstBlock(),
-                                            request.blockCount(),
-                                            allocator);
-                    if (!target.isStill(chain, group.machine().tables())) {
-                        blocks.data().release();
-                        return Optional.empty();
-                    }
-                    return Optional.of(
-                            new ReadReply(
-                                    blocks.blockCount(),
-                                    blocks.present(),
-                                    blocks.crcs(),
-                                    blocks.data()));
-                });
+                new DataRead(target, request.firstBlock(), request.blockCount(), allocator));
     }
 
     /** Finds what is allocated of a range in this group, or what differs from a snapshot there. */
     public CompletableFuture<BlockStatusReply> blockStatus(BlockStatusRequest request) {
         ReadTarget target =
                 new ReadTarget(request.volume(), request.epoch(), request.layer(), true);
-        return onReader(
-                request.placementGroup(),
-                target,
-                request.strict(),
-                Integer.MAX_VALUE,
-                (group, tables) -> {
-                    VolumeState state = target.state(tables);
-                    List<LayerId> chain = target.chain(tables, state);
-                    List<LayerId> baseChain = baseChain(tables, request);
-                    target.checkEnd(state, request.range().endBlock());
-                    BlockStatusReply reply =
-                            blockStatus(group.machine().store(), state, chain, baseChain, request);
-                    GroupTables now = group.machine().tables();
-                    return target.isStill(chain, now) && baseChain(now, request).equals(baseChain)
-                            ? Optional.of(reply)
-                            : Optional.empty();
-                });
+        return whenReadable(
+                request.placementGroup(), request.strict(), new StatusRead(target, request));
     }
 
-    private static List<LayerId> baseChain(GroupTables tables, BlockStatusRequest request) {
-        return request.base().map(tables::chainOfSnapshot).orElse(List.of());
-    }
-
-    private static BlockStatusReply blockStatus(
-            ChunkStore store,
-            VolumeState state,
-            List<LayerId> chain,
-            List<LayerId> baseChain,
-            BlockStatusRequest request) {
-        int maxRuns = Math.min(request.maxRuns(), BlockStatusReply.MAX_RUNS);
-        if (maxRuns < 1) {
-            throw new MirachException(ErrorCode.INVALID_ARGUMENT, "at most " + maxRuns + " runs");
-        }
-        BlockRange range = request.range();
-        int blocksPerExtent = state.volume().blocksPerExtent();
-        AllocatedRuns runs =
-                request.base().isEmpty()
-                        ? store.allocated(chain, blocksPerExtent, range, maxRuns)
-                        : store.held(apart(chain, baseChain), blocksPerExtent, range, maxRuns);
-        return new BlockStatusReply(runs.coveredEndBlock(), runs.runs());
-    }
-
-    /**
-     * The layers that only one of two versions rests on: what none of them holds, both read alike.
-     * Merging takes nothing out of them that differs, as long as both versions have their names.
-     */
-    private static Set<LayerId> apart(List<LayerId> one, List<LayerId> other) {
-        Set<LayerId> apart = new LinkedHashSet<>(one);
-        for (LayerId layer : other) {
-            if (!apart.remove(layer)) {
-                apart.add(layer);
-            }
-        }
-        return apart;
-    }
-
-    /** A read; empty if what was to be read changed meanwhile, so that it has to be read again. */
-    private interface TargetRead<R> {
-        Optional<R> run(ServedGroup group, GroupTables tables);
-    }
-
-    /**
-     * @param blockCount the most that it reads
-     */
-    private <R> CompletableFuture<R> onReader(
-            PlacementGroupId id,
-            ReadTarget target,
-            boolean strict,
-            int blockCount,
-            TargetRead<R> work) {
+    private <R> CompletableFuture<R> whenReadable(
+            PlacementGroupId id, boolean strict, TargetRead<R> work) {
         ServedGroup group = groups.get(id);
         if (group == null) {
             return noSuchGroup(id);
@@ -421,32 +326,37 @@ public final class ChunkService implements AutoCloseable {
         return group.readable(strict)
                 .thenCompose(
                         nothing ->
-                                Optional.of(target)
+                                Optional.of(work.target())
                                         .filter(ReadTarget::mayBeHead)
                                         .flatMap(
                                                 head ->
                                                         seals.first(
                                                                 group, head.volume(), head.layer()))
                                         .orElseGet(() -> CompletableFuture.completedFuture(null)))
-                .thenCompose(
-                        nothing ->
-                                blockCount <= config.smallReadBlocks()
-                                                && Thread.currentThread() == asking
-                                        ? readers.submitSmall(
-                                                blockCount, () -> guarded(group, work))
-                                        : readers.submit(() -> guarded(group, work)));
+                .thenCompose(nothing -> start(group, work, Thread.currentThread() == asking));
     }
 
-    private <R> R guarded(ServedGroup group, TargetRead<R> work) {
+    /**
+     * @param here whether this thread may do a little work
+     */
+    private <R> CompletableFuture<R> start(ServedGroup group, TargetRead<R> work, boolean here) {
+        Supplier<R> whole = () -> guarded(group, work::untilSteady);
+        if (here && work.blockCount() <= config.smallReadBlocks()) {
+            return readers.submitSmall(work.blockCount(), whole);
+        }
+        Optional<R> found =
+                here && work.blockCount() <= ReaderThreads.FEW_BLOCKS
+                        ? guarded(group, work::fromMemory)
+                        : Optional.empty();
+        return found.isPresent()
+                ? CompletableFuture.completedFuture(found.get())
+                : readers.submit(whole);
+    }
+
+    private <R> R guarded(ServedGroup group, Function<ChunkStateMachine, R> work) {
         ChunkStore store = group.machine().store();
         try {
-            // Each time the tables are newer, and their layers change rarely.
-            while (true) {
-                Optional<R> result = work.run(group, group.machine().tables());
-                if (result.isPresent()) {
-                    return result.get();
-                }
-            }
+            return work.apply(group.machine());
         } catch (DamagedBlockException e) {
             damageListener.damaged(group.machine().groupId(), e.layer(), e.block(), e.getMessage());
             throw new MirachException(ErrorCode.DAMAGED_BLOCK, e.getMessage(), e);

@@ -13,7 +13,7 @@ import io.mirach.protocol.data.WriteRequest;
  * @param maxQueuedReads reads that wait for such a thread; beyond it they are refused with
  *     BACK_PRESSURED
  * @param smallReadBlocks a read of at most so many blocks is done by the thread that asks for it,
- *     which a disk that begins to hang holds once; 0 for none
+ *     which a disk that begins to hang holds once; with 0, that thread only looks into memory
  */
 public record ChunkServiceConfig(
         long maxWriteBytesInFlight,

@@ -41,7 +41,7 @@ final class ReaderThreads implements AutoCloseable {
     }
 
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
-    private static final int FEW_BLOCKS = 4;
+    static final int FEW_BLOCKS = 4;
     // What a read of more blocks may compute; the rest counts as a wait. Scattered blocks take far
     // longer, and are better read on several processors.
     private static final long MAX_BUSY_NANOS = TimeUnit.MICROSECONDS.toNanos(60);

@@ -369,6 +369,12 @@ public final class ChunkStore implements AutoCloseable {
         return reader.read(chain, blocksPerExtent, firstBlock, blockCount, allocator);
     }
 
+    /** As {@link #read}, but never waits for a disk: empty if that might be needed. */
+    public Optional<BlocksRead> readFromMemory(
+            List<LayerId> chain, long firstBlock, int blockCount, ByteBufAllocator allocator) {
+        return Optional.ofNullable(reader.fromMemory(chain, firstBlock, blockCount, allocator));
+    }
+
     /**
      * Finds the blocks of a range that are not holes, by the extent records alone.
      *

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntConsumer;
 import org.junit.jupiter.api.AfterEach;
@@ -68,7 +69,7 @@ class ReadsBesideWritesTest {
 
     /** The version of each block; 0 for a hole. */
     private int[] read(int firstBlock, int blocks) {
-        BlocksRead read =
+        return versions(
                 replica.machine
                         .store()
                         .read(
@@ -76,16 +77,44 @@ class ReadsBesideWritesTest {
                                 EXTENT_BYTES / Block.BYTES,
                                 firstBlock,
                                 blocks,
-                                ByteBufAllocator.DEFAULT);
+                                ByteBufAllocator.DEFAULT));
+    }
+
+    /** As a node with several data dirs reads. */
+    private int[] readMemoryFirst(int firstBlock, int blocks) {
+        return fromMemory(firstBlock, blocks).orElseGet(() -> read(firstBlock, blocks));
+    }
+
+    private Optional<int[]> fromMemory(int firstBlock, int blocks) {
+        return replica.machine
+                .store()
+                .readFromMemory(
+                        List.of(Commands.HEAD), firstBlock, blocks, ByteBufAllocator.DEFAULT)
+                .map(ReadsBesideWritesTest::versions);
+    }
+
+    private static int[] versions(BlocksRead read) {
         try {
             BitSet present = BitSet.valueOf(read.present());
-            int[] versions = new int[blocks];
+            int[] versions = new int[read.blockCount()];
             present.stream()
                     .forEach(i -> versions[i] = read.data().readSlice(Block.BYTES).readInt());
             return versions;
         } finally {
             read.data().release();
         }
+    }
+
+    @Test
+    void onlySmallReadsOfTheLogFillTheCache() {
+        write(0, BLOCKS, 1);
+        assertThat(read(0, BLOCKS)).containsOnly(1);
+        assertThat(fromMemory(0, 1)).isEmpty();
+        assertThat(read(0, 4)).containsOnly(1);
+        assertThat(fromMemory(0, 4).orElseThrow()).containsExactly(1, 1, 1, 1);
+        write(0, BLOCKS, 2);
+        assertThat(fromMemory(0, 1)).isEmpty();
+        assertThat(read(0, 4)).containsOnly(2);
     }
 
     @Test
@@ -171,7 +200,9 @@ class ReadsBesideWritesTest {
         int seen = 1;
         for (int turn = 0; !over; turn++) {
             int least = Math.max(seen, acknowledged);
-            int[] versions = turn % 3 == 0 ? read(BLOCKS - 1, 1) : read(BLOCKS - 2, 1 + turn % 3);
+            int blocks = 1 + turn % 3;
+            int first = blocks == 1 ? BLOCKS - 1 : BLOCKS - 2;
+            int[] versions = turn % 2 == 0 ? read(first, blocks) : readMemoryFirst(first, blocks);
             seen = versions[0];
             assertThat(seen).isGreaterThanOrEqualTo(least);
             if (versions.length > 1) {

@@ -35,6 +35,7 @@ import org.rocksdb.Status;
  */
 public final class ChainReader {
     private static final long HOLE = BlockLayers.HOLE;
+    private static final int ALWAYS_CACHED_BLOCKS = 4;
 
     private final ColumnFamily family;
     private final RecentWrites recent;
@@ -72,6 +73,30 @@ public final class ChainReader {
         }
         return SegmentGoneException.retried(
                 () -> readNow(chain, blocksPerExtent, firstBlock, blockCount, allocator));
+    }
+
+    /** Null unless all blocks are deferred, or all are cached. More layers need extent records. */
+    public BlocksRead fromMemory(
+            List<LayerId> chain, long firstBlock, int blockCount, ByteBufAllocator allocator) {
+        if (chain.size() != 1) {
+            return null;
+        }
+        RecentRun top = recent.run(chain.get(0), firstBlock, blockCount);
+        if (top != null) {
+            return top.hasGaps() ? null : top.over(BlocksRead.holes(blockCount), allocator);
+        }
+        ByteBuf values = allocator.directBuffer(blockCount * Block.BYTES);
+        BlocksRead found = inOneLayer(chain.get(0), firstBlock, blockCount).fromCache(values);
+        if (found == null) {
+            values.release();
+        }
+        return found;
+    }
+
+    private Run inOneLayer(LayerId layer, long firstBlock, int blockCount) {
+        long[] layers = new long[blockCount];
+        Arrays.fill(layers, layer.value());
+        return new Run(firstBlock, layers, false, cached.token());
     }
 
     private BlocksRead readNow(
@@ -122,16 +147,12 @@ public final class ChainReader {
             long firstBlock,
             int blockCount,
             ByteBufAllocator allocator) {
-        long cacheToken = cached.token();
         if (chain.size() == 1) {
-            long[] layers = new long[blockCount];
-            Arrays.fill(layers, chain.get(0).value());
+            Run run = inOneLayer(chain.get(0), firstBlock, blockCount);
             return family.call(
-                    "read",
-                    (db, handle) ->
-                            new Run(firstBlock, layers, false, cacheToken)
-                                    .read(db, handle, family.newest(), allocator));
+                    "read", (db, handle) -> run.read(db, handle, family.newest(), allocator));
         }
+        long cacheToken = cached.token();
         long token = views.token();
         return family.callWithSnapshot(
                 "read",
@@ -225,8 +246,11 @@ public final class ChainReader {
                     layers.length, present, crcs, into.writerIndex(wanted.length * Block.BYTES));
         }
 
-        /** What lies in the log comes from the page cache at little cost. */
+        /** Many blocks that lie in the log come from the page cache at little cost. */
         private static boolean isWorthCaching(List<Found> found) {
+            if (found.size() <= ALWAYS_CACHED_BLOCKS) {
+                return true;
+            }
             for (Found each : found) {
                 if (each.place() == null) {
                     return true;

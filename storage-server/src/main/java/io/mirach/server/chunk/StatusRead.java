@@ -1,0 +1,70 @@
+package io.mirach.server.chunk;
+
+import io.mirach.model.BlockRange;
+import io.mirach.model.LayerId;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import io.mirach.protocol.data.BlockStatusReply;
+import io.mirach.protocol.data.BlockStatusRequest;
+import io.mirach.server.store.ChunkStore;
+import io.mirach.server.store.read.AllocatedRuns;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** Finds what is allocated of a range, or what differs from a snapshot there. */
+record StatusRead(ReadTarget target, BlockStatusRequest request)
+        implements TargetRead<BlockStatusReply> {
+    @Override
+    public int blockCount() {
+        return Integer.MAX_VALUE;
+    }
+
+    @Override
+    public Optional<BlockStatusReply> run(ChunkStateMachine machine) {
+        GroupTables tables = machine.tables();
+        VolumeState state = target.state(tables);
+        List<LayerId> chain = target.chain(tables, state);
+        List<LayerId> baseChain = baseChain(tables);
+        target.checkEnd(state, request.range().endBlock());
+        BlockStatusReply reply = find(machine.store(), state, chain, baseChain);
+        GroupTables now = machine.tables();
+        return target.isStill(chain, now) && baseChain(now).equals(baseChain)
+                ? Optional.of(reply)
+                : Optional.empty();
+    }
+
+    private List<LayerId> baseChain(GroupTables tables) {
+        return request.base().map(tables::chainOfSnapshot).orElse(List.of());
+    }
+
+    private BlockStatusReply find(
+            ChunkStore store, VolumeState state, List<LayerId> chain, List<LayerId> baseChain) {
+        int maxRuns = Math.min(request.maxRuns(), BlockStatusReply.MAX_RUNS);
+        if (maxRuns < 1) {
+            throw new MirachException(ErrorCode.INVALID_ARGUMENT, "at most " + maxRuns + " runs");
+        }
+        BlockRange range = request.range();
+        int blocksPerExtent = state.volume().blocksPerExtent();
+        AllocatedRuns runs =
+                request.base().isEmpty()
+                        ? store.allocated(chain, blocksPerExtent, range, maxRuns)
+                        : store.held(apart(chain, baseChain), blocksPerExtent, range, maxRuns);
+        return new BlockStatusReply(runs.coveredEndBlock(), runs.runs());
+    }
+
+    /**
+     * The layers that only one of two versions rests on: what none of them holds, both read alike.
+     * Merging takes nothing out of them that differs, as long as both versions have their names.
+     */
+    private static Set<LayerId> apart(List<LayerId> one, List<LayerId> other) {
+        Set<LayerId> apart = new LinkedHashSet<>(one);
+        for (LayerId layer : other) {
+            if (!apart.remove(layer)) {
+                apart.add(layer);
+            }
+        }
+        return apart;
+    }
+}
