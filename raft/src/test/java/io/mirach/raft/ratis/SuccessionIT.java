@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.mirach.raft.RaftHostConfig;
 import io.mirach.raft.ReplicaLostException;
 import io.mirach.raft.ratis.TestCluster.Node;
 import java.nio.file.Files;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,6 +25,11 @@ class SuccessionIT {
     private static final String OPEN = "never committed";
 
     @TempDir Path directory;
+
+    /** The election timeout of nodes: a leader has to stay in office while its followers stop. */
+    private static RaftHostConfig steady(RaftHostConfig config) {
+        return TestCluster.withTimes(config, Duration.ofSeconds(1), Duration.ofMillis(300));
+    }
 
     private static List<String> write(TestCluster cluster, UUID group, String name, int entries) {
         List<String> written = new ArrayList<>();
@@ -38,13 +45,16 @@ class SuccessionIT {
         cluster.followers(group).get(0).stop();
         Node leader = cluster.leader(group);
         Node last = cluster.followers(group).get(0);
+        RaftLog log = ((RatisGroup<?>) leader.log(group)).view().log();
         CompletableFuture<Void> stopped = CompletableFuture.runAsync(last::stop);
-        await().atMost(TestCluster.PATIENCE)
+        await("an entry that only the leader has")
+                .atMost(TestCluster.PATIENCE)
                 .pollInterval(Duration.ofMillis(1))
                 .until(
                         () -> {
                             leader.log(group).propose(command(OPEN));
-                            return stopped.isDone();
+                            return stopped.isDone()
+                                    && log.getFlushIndex() > log.getLastCommittedIndex();
                         });
         return leader;
     }
@@ -77,7 +87,7 @@ class SuccessionIT {
 
     @Test
     void survivorGoesOnWithItsWholeLogAndTheOldMajorityWithoutIt() {
-        try (TestCluster cluster = new TestCluster(directory, 3, TestCluster::quick)) {
+        try (TestCluster cluster = new TestCluster(directory, 3, SuccessionIT::steady)) {
             UUID group = cluster.createGroup();
             List<String> acknowledged = write(cluster, group, "a", 10);
             cluster.converged(group);
@@ -121,7 +131,7 @@ class SuccessionIT {
     }
 
     private void requireFinishedAfter(Fault fault) {
-        try (TestCluster cluster = new TestCluster(directory, 3, TestCluster::quick)) {
+        try (TestCluster cluster = new TestCluster(directory, 3, SuccessionIT::steady)) {
             UUID group = cluster.createGroup();
             List<String> acknowledged = write(cluster, group, "a", 10);
             cluster.converged(group);
@@ -157,7 +167,7 @@ class SuccessionIT {
 
     @Test
     void lostReplicaIsNoSurvivor() throws Exception {
-        try (TestCluster cluster = new TestCluster(directory, 3, TestCluster::quick)) {
+        try (TestCluster cluster = new TestCluster(directory, 3, SuccessionIT::steady)) {
             UUID group = cluster.createGroup();
             write(cluster, group, "a", 3);
             cluster.converged(group);
