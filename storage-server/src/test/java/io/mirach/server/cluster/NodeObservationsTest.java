@@ -15,7 +15,6 @@ import io.mirach.server.metadata.NodeCommand;
 import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.LeaderView;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -96,15 +95,7 @@ class NodeObservationsTest {
     @Test
     void nodeHasLeftOnceItIsHeardNoLongerWhereItWas() {
         StorageNode known = MetaFixtures.node(1);
-        StorageNode moved =
-                new StorageNode(
-                        known.name(),
-                        List.of(new DataDir(MetaFixtures.dir(1), "127.0.0.9:1")),
-                        known.nativeAddress(),
-                        known.httpAddress(),
-                        known.zone(),
-                        known.rack(),
-                        Map.of());
+        StorageNode moved = MetaFixtures.movedNode(1);
         heard(moved);
         assertThat(seen.hasLeft(known)).as("this leader has only begun to listen").isFalse();
         pass(5_001);

@@ -7,7 +7,6 @@ import io.mirach.client.routing.RoutingConfig;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.client.transport.TransportConfig;
-import io.mirach.model.DataDir;
 import io.mirach.model.StorageNode;
 import io.mirach.server.metadata.DirectMetaLog;
 import io.mirach.server.metadata.LevelCommand;
@@ -16,7 +15,6 @@ import io.mirach.server.metadata.NodeCommand;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -70,15 +68,7 @@ class ReturningLeaderTest {
     @Test
     void givesANodeAnotherAddressOnlyAfterListeningForItAtTheOldOne() {
         StorageNode known = MetaFixtures.node(2);
-        StorageNode elsewhere =
-                new StorageNode(
-                        known.name(),
-                        List.of(new DataDir(MetaFixtures.dir(2), "127.0.0.9:1")),
-                        known.nativeAddress(),
-                        known.httpAddress(),
-                        known.zone(),
-                        known.rack(),
-                        Map.of());
+        StorageNode elsewhere = MetaFixtures.movedNode(2);
         Set<UUID> dirs = LevelCommand.dataDirs(map.image().nodes().values());
         log.log(new LevelCommand.Raising(1, dirs)).orThrow();
         log.log(new LevelCommand.Raised(1, dirs)).orThrow();
