@@ -24,10 +24,13 @@ record DataRead(ReadTarget target, long firstBlock, int blockCount, ByteBufAlloc
 
     @Override
     public Optional<ReadReply> fromMemory(ChunkStateMachine machine) {
-        return checked(
-                machine,
-                (state, chain) ->
-                        machine.store().readFromMemory(chain, firstBlock, blockCount, allocator));
+        return checked(machine, (state, chain) -> fromMemory(machine.store(), state, chain));
+    }
+
+    private Optional<BlocksRead> fromMemory(
+            ChunkStore store, VolumeState state, List<LayerId> chain) {
+        int blocksPerExtent = state.volume().blocksPerExtent();
+        return store.readFromMemory(chain, blocksPerExtent, firstBlock, blockCount, allocator);
     }
 
     private Optional<ReadReply> checked(

@@ -19,6 +19,7 @@ import io.mirach.server.store.format.LoggedRun;
 import io.mirach.server.store.format.SnapshotRecord;
 import io.mirach.server.store.format.VolumeRecord;
 import io.mirach.server.store.format.WriteWindow;
+import io.mirach.server.store.read.CachedExtents;
 import io.mirach.server.store.read.RecentWrites.Put;
 import io.mirach.server.store.rocks.GroupPosition;
 import io.mirach.server.store.segment.LoggedStripes;
@@ -54,6 +55,7 @@ public final class ChunkBatch implements AutoCloseable {
     private final ByteBuf record = Unpooled.buffer();
     private final LoggedStripes stripes;
     private final CachedBlocks cached;
+    private final CachedExtents extents;
     private final DeferredWrites deferred;
     // Empty once the entry is direct.
     private final List<Put> deferrable = new ArrayList<>();
@@ -69,12 +71,14 @@ public final class ChunkBatch implements AutoCloseable {
             ChunkStore store,
             LoggedStripes stripes,
             CachedBlocks cached,
+            CachedExtents extents,
             DeferredWrites deferred,
             ColumnFamilyHandle handle) {
         this.store = store;
         this.handle = handle;
         this.stripes = stripes;
         this.cached = cached;
+        this.extents = extents;
         this.deferred = deferred;
     }
 
@@ -181,6 +185,9 @@ public final class ChunkBatch implements AutoCloseable {
 
     public void putExtent(LayerId layer, long extent, ExtentRecord extentRecord) {
         putRecord(ChunkKeys.extent(layer.value(), extent), extentRecord::encode);
+        if (direct) { // Otherwise RocksDB gets it by DeferredWrites.
+            extents.changing(layer.value(), extent);
+        }
     }
 
     /** The same, of a layer that may be sealed: where its blocks are is remembered by readers. */
@@ -272,6 +279,7 @@ public final class ChunkBatch implements AutoCloseable {
         long id = layer.value();
         stripes().forget(id);
         cached.deleting(id);
+        extents.deleting(id);
         deleteValues(layer, 0, -1L);
         change(
                 () -> {

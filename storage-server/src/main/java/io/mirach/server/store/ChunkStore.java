@@ -25,6 +25,7 @@ import io.mirach.server.store.garbage.GarbageCollection;
 import io.mirach.server.store.read.AllocatedRuns;
 import io.mirach.server.store.read.AllocationScan;
 import io.mirach.server.store.read.BlocksRead;
+import io.mirach.server.store.read.CachedExtents;
 import io.mirach.server.store.read.ChainReader;
 import io.mirach.server.store.read.LayerOverlap;
 import io.mirach.server.store.read.LayerTree;
@@ -119,13 +120,15 @@ public final class ChunkStore implements AutoCloseable {
                         family, files, segments, stripes, this::moveFromLog, reclaimer, freeSpace);
         this.records = new RecordReader(family, recent);
         CachedBlocks cached = new CachedBlocks(memory.readCache());
-        this.reader = new ChainReader(family, recent, views, stripes, cached, segments);
+        CachedExtents extents = new CachedExtents(cached, VIEWS_KEPT);
+        this.reader = new ChainReader(family, recent, views, stripes, cached, extents, segments);
         this.copies = new BlockCopies(family, segments);
         this.patches = new PatchReader(family, stripes, segments);
         // The batch uses it only while the column family is open.
         ColumnFamilyHandle handle = family.call("begin", (db, open) -> open);
-        var deferred = new DeferredWrites(family, handle, position, stripes, cached, recent);
-        this.batch = new ChunkBatch(this, stripes, cached, deferred, handle);
+        var deferred =
+                new DeferredWrites(family, handle, position, stripes, cached, extents, recent);
+        this.batch = new ChunkBatch(this, stripes, cached, extents, deferred, handle);
         this.deleted = new DeletedBlocks(family, reclaimer, freeSpace, garbage, cleaner);
         memory.storeOpened();
         family.beforeClose(this::beforeClose);
@@ -371,8 +374,13 @@ public final class ChunkStore implements AutoCloseable {
 
     /** As {@link #read}, but never waits for a disk: empty if that might be needed. */
     public Optional<BlocksRead> readFromMemory(
-            List<LayerId> chain, long firstBlock, int blockCount, ByteBufAllocator allocator) {
-        return Optional.ofNullable(reader.fromMemory(chain, firstBlock, blockCount, allocator));
+            List<LayerId> chain,
+            int blocksPerExtent,
+            long firstBlock,
+            int blockCount,
+            ByteBufAllocator allocator) {
+        return Optional.ofNullable(
+                reader.fromMemory(chain, blocksPerExtent, firstBlock, blockCount, allocator));
     }
 
     /**

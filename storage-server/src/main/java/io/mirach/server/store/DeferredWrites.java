@@ -5,6 +5,7 @@ import io.mirach.server.store.cache.CachedBlocks;
 import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.format.BlockValue;
 import io.mirach.server.store.format.ChunkKeys;
+import io.mirach.server.store.read.CachedExtents;
 import io.mirach.server.store.read.RecentWrites;
 import io.mirach.server.store.read.RecentWrites.Put;
 import io.mirach.server.store.rocks.ColumnFamily;
@@ -27,6 +28,7 @@ final class DeferredWrites {
     private final GroupPosition position;
     private final LoggedStripes stripes;
     private final CachedBlocks cached;
+    private final CachedExtents extents;
     private final RecentWrites recent;
     private final ByteBuffer key = ByteBuffer.allocateDirect(64);
     // Holds a block, and any extent record or window.
@@ -38,12 +40,14 @@ final class DeferredWrites {
             GroupPosition position,
             LoggedStripes stripes,
             CachedBlocks cached,
+            CachedExtents extents,
             RecentWrites recent) {
         this.family = family;
         this.handle = handle;
         this.position = position;
         this.stripes = stripes;
         this.cached = cached;
+        this.extents = extents;
         this.recent = recent;
     }
 
@@ -90,7 +94,7 @@ final class DeferredWrites {
         }
     }
 
-    /** Adds changes to a batch. Its blocks lose their places in the log and in the cache. */
+    /** Adds changes to a batch. What they replace loses its place in the log and in the caches. */
     void addTo(WriteBatch batch, List<Put> puts) throws RocksDBException {
         for (Put put : puts) {
             if (ChunkKeys.isBlock(put.key())) {
@@ -98,6 +102,10 @@ final class DeferredWrites {
                 long block = ChunkKeys.blockOf(put.key());
                 stripes.setPlace(layer, block, null);
                 cached.changing(layer, block);
+            } else if (ChunkKeys.isRecord(put.key(), ChunkKeys.EXTENT)) {
+                ByteBuffer fields = ChunkKeys.fields(put.key());
+                long layer = fields.getLong();
+                extents.changing(layer, fields.getLong());
             }
             batch.put(
                     handle,

@@ -5,14 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mirach.model.Block;
 import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.raft.LogPosition;
+import io.mirach.server.store.BlockVersions;
 import io.mirach.server.store.StoreConfigs;
 import io.mirach.server.store.format.LoggedStripe;
-import io.mirach.server.store.read.BlocksRead;
 import io.netty.buffer.ByteBufAllocator;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -69,7 +68,7 @@ class ReadsBesideWritesTest {
 
     /** The version of each block; 0 for a hole. */
     private int[] read(int firstBlock, int blocks) {
-        return versions(
+        return BlockVersions.of(
                 replica.machine
                         .store()
                         .read(
@@ -89,20 +88,12 @@ class ReadsBesideWritesTest {
         return replica.machine
                 .store()
                 .readFromMemory(
-                        List.of(Commands.HEAD), firstBlock, blocks, ByteBufAllocator.DEFAULT)
-                .map(ReadsBesideWritesTest::versions);
-    }
-
-    private static int[] versions(BlocksRead read) {
-        try {
-            BitSet present = BitSet.valueOf(read.present());
-            int[] versions = new int[read.blockCount()];
-            present.stream()
-                    .forEach(i -> versions[i] = read.data().readSlice(Block.BYTES).readInt());
-            return versions;
-        } finally {
-            read.data().release();
-        }
+                        List.of(Commands.HEAD),
+                        EXTENT_BYTES / Block.BYTES,
+                        firstBlock,
+                        blocks,
+                        ByteBufAllocator.DEFAULT)
+                .map(BlockVersions::of);
     }
 
     @Test

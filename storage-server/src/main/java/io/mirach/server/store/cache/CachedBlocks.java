@@ -34,7 +34,8 @@ public final class CachedBlocks {
         return version.get();
     }
 
-    private boolean holds(long token) {
+    /** Whether nothing has changed since a token was taken, and no change is under way. */
+    public boolean holds(long token) {
         return token % 2 == 0 && version.get() == token;
     }
 
@@ -78,7 +79,8 @@ public final class CachedBlocks {
         owners.remove(layer);
     }
 
-    private void begin() {
+    /** The batch under way changes what readers see: no token holds until its end. */
+    public void begin() {
         if (version.get() % 2 == 0) {
             version.incrementAndGet();
         }

@@ -8,83 +8,122 @@ import io.netty.buffer.Unpooled;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import org.rocksdb.ColumnFamilyHandle;
-import org.rocksdb.ReadOptions;
-import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
 /**
- * Finds the layers that have blocks of one extent, in one state, by the extent records. Of all but
- * the newest layer it remembers them ({@link SealedViews}).
+ * Finds the layers that have the blocks of one read, by the records of their extent. The newest
+ * layer's record is remembered in {@link CachedExtents}, what the others say in {@link
+ * SealedViews}. To be made before the read takes its snapshot.
  */
 final class BlockLayers {
     /** Stands for no layer. */
     static final long HOLE = 0;
 
-    private final RocksDB db;
-    private final ColumnFamilyHandle handle;
-    private final ReadOptions atSnapshot;
+    /** RocksDB at a snapshot. */
+    interface Stored {
+        /** Null if the key has no value. */
+        byte[] get(byte[] key) throws RocksDBException;
+    }
+
     private final List<LayerId> chain;
     private final int blocksPerExtent;
+    private final long extent;
+    private final int firstInExtent;
+    private final CachedExtents extents;
+    private final long cacheToken;
     private final SealedViews views;
+    private final long viewToken;
 
     BlockLayers(
-            RocksDB db,
-            ColumnFamilyHandle handle,
-            ReadOptions atSnapshot,
             List<LayerId> chain,
             int blocksPerExtent,
+            long firstBlock,
+            CachedExtents extents,
+            long cacheToken,
             SealedViews views) {
-        this.db = db;
-        this.handle = handle;
-        this.atSnapshot = atSnapshot;
         this.chain = chain;
         this.blocksPerExtent = blocksPerExtent;
+        this.extent = firstBlock / blocksPerExtent;
+        this.firstInExtent = (int) (firstBlock % blocksPerExtent);
+        this.extents = extents;
+        this.cacheToken = cacheToken;
         this.views = views;
+        this.viewToken = views.token();
+    }
+
+    /** The layer that has each block, or {@link #HOLE}. */
+    long[] locate(int blockCount, Stored stored) throws RocksDBException {
+        ExtentRecord newest = newest(stored);
+        return layers(blockCount, newest, decides(newest, blockCount) ? null : older(stored));
+    }
+
+    /** The same by what is remembered; null if that is not enough. */
+    long[] remembered(int blockCount) {
+        ExtentRecord newest = extents.get(chain.get(0).value(), extent, cacheToken);
+        if (newest == null) {
+            return null;
+        }
+        if (decides(newest, blockCount)) {
+            return layers(blockCount, newest, null);
+        }
+        return views.find(chain.get(1), extent, viewToken)
+                .map(older -> layers(blockCount, newest, older))
+                .orElse(null);
+    }
+
+    /** Whether no older layer shows through. */
+    private boolean decides(ExtentRecord newest, int blockCount) {
+        for (int bit = firstInExtent; bit < firstInExtent + blockCount; bit++) {
+            if (!newest.isPresent(bit) && !newest.isZero(bit)) {
+                return chain.size() == 1;
+            }
+        }
+        return true;
     }
 
     /**
-     * The layer that has each block, or {@link #HOLE}.
-     *
-     * @param token of the views, asked for before the state was taken
+     * @param older null if the newest layer decides
      */
-    long[] locate(long firstBlock, int blockCount, long token) throws RocksDBException {
+    private long[] layers(int blockCount, ExtentRecord newest, SealedViews.View older) {
         long[] layers = new long[blockCount];
-        long extent = firstBlock / blocksPerExtent;
-        int firstInExtent = (int) (firstBlock % blocksPerExtent);
-        Optional<ExtentRecord> newest = record(chain.get(0), extent);
-        Optional<SealedViews.View> older = Optional.empty();
         for (int i = 0; i < blockCount; i++) {
             int bit = firstInExtent + i;
-            if (newest.isPresent() && newest.get().isPresent(bit)) {
+            if (newest.isPresent(bit)) {
                 layers[i] = chain.get(0).value();
-            } else if (chain.size() > 1 && (newest.isEmpty() || !newest.get().isZero(bit))) {
-                if (older.isEmpty()) {
-                    older = Optional.of(older(extent, token));
-                }
-                layers[i] = older.get().layer(bit);
+            } else if (older != null && !newest.isZero(bit)) {
+                layers[i] = older.layer(bit);
             }
         }
         return layers;
     }
 
-    private SealedViews.View older(long extent, long token) throws RocksDBException {
-        Optional<SealedViews.View> known = views.find(chain.get(1), extent, token);
+    private ExtentRecord newest(Stored stored) throws RocksDBException {
+        LayerId layer = chain.get(0);
+        ExtentRecord found = extents.get(layer.value(), extent, cacheToken);
+        if (found == null) {
+            found = record(layer, stored).orElseGet(() -> ExtentRecord.empty(blocksPerExtent));
+            extents.offer(layer.value(), extent, found, cacheToken);
+        }
+        return found;
+    }
+
+    private SealedViews.View older(Stored stored) throws RocksDBException {
+        Optional<SealedViews.View> known = views.find(chain.get(1), extent, viewToken);
         if (known.isPresent()) {
             return known.get();
         }
-        SealedViews.View view = look(extent);
-        views.keep(chain.get(1), extent, token, view);
+        SealedViews.View view = look(stored);
+        views.keep(chain.get(1), extent, viewToken, view);
         return view;
     }
 
-    private SealedViews.View look(long extent) throws RocksDBException {
+    private SealedViews.View look(Stored stored) throws RocksDBException {
         long[] layers = new long[chain.size() - 1];
         int count = 0;
         short[] indexes = new short[blocksPerExtent];
         Bitmap decided = new Bitmap(blocksPerExtent);
         for (LayerId layer : chain.subList(1, chain.size())) {
-            Optional<ExtentRecord> found = record(layer, extent);
+            Optional<ExtentRecord> found = record(layer, stored);
             if (found.isEmpty()) {
                 continue;
             }
@@ -103,8 +142,8 @@ final class BlockLayers {
         return new SealedViews.View(Arrays.copyOf(layers, count), indexes);
     }
 
-    private Optional<ExtentRecord> record(LayerId layer, long extent) throws RocksDBException {
-        byte[] found = db.get(handle, atSnapshot, ChunkKeys.extent(layer.value(), extent));
+    private Optional<ExtentRecord> record(LayerId layer, Stored stored) throws RocksDBException {
+        byte[] found = stored.get(ChunkKeys.extent(layer.value(), extent));
         return found == null
                 ? Optional.empty()
                 : Optional.of(ExtentRecord.decode(Unpooled.wrappedBuffer(found), blocksPerExtent));

@@ -30,8 +30,8 @@ import org.rocksdb.Status;
 /**
  * Reads runs of blocks through a chain of layers. A chain of one layer needs no extent records:
  * what RocksDB does not find is a hole. With more layers the extent records say which layer has
- * each block; of all but the newest layer that is remembered ({@link SealedViews}). Records and
- * blocks are read under one snapshot. {@link RecentWrites} lie on top of all that. Thread-safe.
+ * each block ({@link BlockLayers}). Unless all is in memory, records and blocks are read under one
+ * snapshot. {@link RecentWrites} lie on top of all that. Thread-safe.
  */
 public final class ChainReader {
     private static final long HOLE = BlockLayers.HOLE;
@@ -42,6 +42,7 @@ public final class ChainReader {
     private final SealedViews views;
     private final LoggedStripes stripes;
     private final CachedBlocks cached;
+    private final CachedExtents extents;
     private final KeptSegments segments;
 
     public ChainReader(
@@ -50,12 +51,14 @@ public final class ChainReader {
             SealedViews views,
             LoggedStripes stripes,
             CachedBlocks cached,
+            CachedExtents extents,
             KeptSegments segments) {
         this.family = family;
         this.recent = recent;
         this.views = views;
         this.stripes = stripes;
         this.cached = cached;
+        this.extents = extents;
         this.segments = segments;
     }
 
@@ -65,32 +68,47 @@ public final class ChainReader {
             long firstBlock,
             int blockCount,
             ByteBufAllocator allocator) {
+        requireOneExtent(blocksPerExtent, firstBlock, blockCount);
+        return SegmentGoneException.retried(
+                () -> readNow(chain, blocksPerExtent, firstBlock, blockCount, allocator));
+    }
+
+    /** Null unless all blocks are deferred, or all are cached. */
+    public BlocksRead fromMemory(
+            List<LayerId> chain,
+            int blocksPerExtent,
+            long firstBlock,
+            int blockCount,
+            ByteBufAllocator allocator) {
+        requireOneExtent(blocksPerExtent, firstBlock, blockCount);
+        RecentRun top = recent.run(chain.get(0), firstBlock, blockCount);
+        if (top != null) {
+            return top.hasGaps() ? null : top.over(BlocksRead.holes(blockCount), allocator);
+        }
+        Run run =
+                chain.size() == 1
+                        ? inOneLayer(chain.get(0), firstBlock, blockCount)
+                        : inRememberedLayers(chain, blocksPerExtent, firstBlock, blockCount);
+        return run == null ? null : run.fromCache(allocator);
+    }
+
+    private static void requireOneExtent(int blocksPerExtent, long firstBlock, int blockCount) {
         if (blockCount <= 0
                 || firstBlock / blocksPerExtent
                         != (firstBlock + blockCount - 1) / blocksPerExtent) {
             throw new IllegalArgumentException(
                     "read of " + blockCount + " blocks at " + firstBlock + " leaves an extent");
         }
-        return SegmentGoneException.retried(
-                () -> readNow(chain, blocksPerExtent, firstBlock, blockCount, allocator));
     }
 
-    /** Null unless all blocks are deferred, or all are cached. More layers need extent records. */
-    public BlocksRead fromMemory(
-            List<LayerId> chain, long firstBlock, int blockCount, ByteBufAllocator allocator) {
-        if (chain.size() != 1) {
-            return null;
-        }
-        RecentRun top = recent.run(chain.get(0), firstBlock, blockCount);
-        if (top != null) {
-            return top.hasGaps() ? null : top.over(BlocksRead.holes(blockCount), allocator);
-        }
-        ByteBuf values = allocator.directBuffer(blockCount * Block.BYTES);
-        BlocksRead found = inOneLayer(chain.get(0), firstBlock, blockCount).fromCache(values);
-        if (found == null) {
-            values.release();
-        }
-        return found;
+    /** Only for the cache: RocksDB may change meanwhile. Null if the layers are not remembered. */
+    private Run inRememberedLayers(
+            List<LayerId> chain, int blocksPerExtent, long firstBlock, int blockCount) {
+        long token = cached.token();
+        long[] layers =
+                new BlockLayers(chain, blocksPerExtent, firstBlock, extents, token, views)
+                        .remembered(blockCount);
+        return layers == null ? null : new Run(firstBlock, layers, true, token);
     }
 
     private Run inOneLayer(LayerId layer, long firstBlock, int blockCount) {
@@ -124,8 +142,10 @@ public final class ChainReader {
     /** Null if RocksDB may have newer entries than {@code top}: a part of a write would show. */
     private BlocksRead readGaps(
             RecentRun top, List<LayerId> chain, int blocksPerExtent, ByteBufAllocator allocator) {
-        long token = views.token();
         long cacheToken = cached.token();
+        BlockLayers search =
+                new BlockLayers(
+                        chain, blocksPerExtent, top.firstBlock(), extents, cacheToken, views);
         return family.callWithSnapshot(
                 "read",
                 (db, handle, atSnapshot) -> {
@@ -133,8 +153,8 @@ public final class ChainReader {
                         return null;
                     }
                     long[] layers =
-                            new BlockLayers(db, handle, atSnapshot, chain, blocksPerExtent, views)
-                                    .locate(top.firstBlock(), top.values().length, token);
+                            search.locate(
+                                    top.values().length, key -> db.get(handle, atSnapshot, key));
                     top.hide(layers);
                     return new Run(top.firstBlock(), layers, true, cacheToken)
                             .read(db, handle, atSnapshot, allocator);
@@ -152,14 +172,22 @@ public final class ChainReader {
             return family.call(
                     "read", (db, handle) -> run.read(db, handle, family.newest(), allocator));
         }
+        if (blockCount <= ALWAYS_CACHED_BLOCKS) {
+            // Spares the snapshot, which takes a lock that all groups of the data dir share.
+            Run run = inRememberedLayers(chain, blocksPerExtent, firstBlock, blockCount);
+            BlocksRead found = run == null ? null : run.fromCache(allocator);
+            if (found != null) {
+                return found;
+            }
+        }
         long cacheToken = cached.token();
-        long token = views.token();
+        BlockLayers search =
+                new BlockLayers(chain, blocksPerExtent, firstBlock, extents, cacheToken, views);
         return family.callWithSnapshot(
                 "read",
                 (db, handle, atSnapshot) -> {
                     long[] layers =
-                            new BlockLayers(db, handle, atSnapshot, chain, blocksPerExtent, views)
-                                    .locate(firstBlock, blockCount, token);
+                            search.locate(blockCount, key -> db.get(handle, atSnapshot, key));
                     return new Run(firstBlock, layers, true, cacheToken)
                             .read(db, handle, atSnapshot, allocator);
                 });
@@ -232,6 +260,18 @@ public final class ChainReader {
         }
 
         /** Null unless the cache has all of them. */
+        BlocksRead fromCache(ByteBufAllocator allocator) {
+            if (wanted.length == 0) {
+                return BlocksRead.holes(layers.length);
+            }
+            ByteBuf values = allocator.directBuffer(wanted.length * Block.BYTES);
+            BlocksRead found = fromCache(values);
+            if (found == null) {
+                values.release();
+            }
+            return found;
+        }
+
         private BlocksRead fromCache(ByteBuf into) {
             long[] present = new long[(layers.length + Long.SIZE - 1) / Long.SIZE];
             int[] crcs = new int[wanted.length];
