@@ -73,6 +73,12 @@ final class ChangingGroup implements AutoCloseable {
         for (KillableHost voter : voters) {
             require(voter.host().orElseThrow().createGroup(members), voter + " to have a replica");
         }
+        // The vote of an empty log does not count: until then the group cannot spare its leader.
+        for (KillableHost voter : voters) {
+            await(
+                    voter + " to have an entry",
+                    () -> voter.status(group).filter(now -> now.commitIndex() >= 0).isPresent());
+        }
         this.client = new NumberClient(group, hosts, clock);
     }
 
