@@ -135,6 +135,8 @@ public final class FioVerifyWorkload implements Workload {
                                 "--verify_pattern=0x%08x%%o".formatted(round),
                                 "--verify_fatal=1",
                                 "--verify_state_save=0",
+                                // Else fio 3.33 writes in the same order whatever the seed.
+                                "--randrepeat=0",
                                 "--randseed=" + round));
         command.addAll(further);
         try {
