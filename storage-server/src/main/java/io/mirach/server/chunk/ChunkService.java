@@ -289,7 +289,11 @@ public final class ChunkService implements AutoCloseable {
         } catch (IllegalArgumentException e) {
             return failed(ErrorCode.INVALID_ARGUMENT, e.getMessage());
         }
-        return group.propose(command);
+        CompletableFuture<Void> logged = group.propose(command);
+        if (order instanceof GroupOrder.SealLayer seal) {
+            logged.thenRun(() -> group.sealed(seal.newHead()));
+        }
+        return logged;
     }
 
     /** Reads blocks; the caller owns the reply's data. */

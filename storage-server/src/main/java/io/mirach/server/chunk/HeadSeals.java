@@ -27,22 +27,27 @@ final class HeadSeals {
      * for; else completes when the request can be judged, never fails.
      */
     Optional<CompletableFuture<Void>> first(ServedGroup group, VolumeId volume, LayerId head) {
-        GroupTables tables = group.machine().tables();
-        boolean isNew =
-                tables.volume(volume)
-                        .filter(state -> head.compareTo(state.volume().head()) > 0)
-                        .filter(state -> tables.layer(head).isEmpty())
-                        .isPresent();
         // Who does not lead may just be behind.
-        if (!isNew || !group.leads()) {
+        if (!isNew(group, volume, head) || !group.leads()) {
             return Optional.empty();
         }
-        return Optional.of(
-                group.sealOnce(
-                        head,
-                        () ->
-                                newHeads.sealFor(volume, head)
-                                        .thenCompose(seal -> propose(group, volume, seal))));
+        return Optional.of(group.sealOnce(head, () -> sealByMap(group, volume, head)));
+    }
+
+    private CompletableFuture<Void> sealByMap(ServedGroup group, VolumeId volume, LayerId head) {
+        // The order may have been applied just before the wait began, and found nobody to tell.
+        if (!isNew(group, volume, head)) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return newHeads.sealFor(volume, head).thenCompose(seal -> propose(group, volume, seal));
+    }
+
+    private static boolean isNew(ServedGroup group, VolumeId volume, LayerId head) {
+        GroupTables tables = group.machine().tables();
+        return tables.volume(volume)
+                .filter(state -> head.compareTo(state.volume().head()) > 0)
+                .filter(state -> tables.layer(head).isEmpty())
+                .isPresent();
     }
 
     private CompletableFuture<Void> propose(

@@ -116,6 +116,14 @@ final class ServedGroup {
         return mine;
     }
 
+    /** The tables have that head now: whoever waits in {@link #sealOnce} goes on. */
+    void sealed(LayerId newHead) {
+        CompletableFuture<Void> awaited = seals.remove(newHead);
+        if (awaited != null) {
+            awaited.complete(null);
+        }
+    }
+
     /** Completes when this replica may answer reads; fails with MirachException. */
     CompletableFuture<Void> readable(boolean strict) {
         return log.readable(strict)

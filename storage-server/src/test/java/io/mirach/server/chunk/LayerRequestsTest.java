@@ -222,6 +222,32 @@ class LayerRequestsTest {
     }
 
     @Test
+    void theOrderToSealEndsTheWaitForALateMap() {
+        LayerId next = new LayerId(200);
+        CompletableFuture<Optional<Sealing>> map = new CompletableFuture<>();
+        newHeads = head -> map;
+        await(service.write(anyWrite(1)));
+        CompletableFuture<Void> write = service.write(writeTo(next, 2, 2));
+        CompletableFuture<Void> toALaterHead = service.write(writeTo(new LayerId(300), 3, 3));
+        assertThat(write).isNotDone();
+
+        await(service.order(new GroupOrder.SealLayer(PG, VOLUME, HEAD, next, 100)));
+        assertThat(write).isCompleted();
+        assertThat(toALaterHead).isNotDone();
+
+        map.complete(Optional.of(new Sealing(100, HEAD, next)));
+        assertThat(failure(toALaterHead)).isEqualTo(ErrorCode.UNKNOWN_LAYER);
+        assertFilled(snapshotRead(HEAD), 1);
+        assertFilled(readRequest(EPOCH, next, 0, 1), 2);
+    }
+
+    private void assertFilled(ReadRequest request, int value) {
+        ReadReply reply = await(service.read(request));
+        assertThat(ByteBufUtil.getBytes(reply.data())).isEqualTo(filled(4096, value));
+        reply.data().release();
+    }
+
+    @Test
     void aHeadThatNoMapKnowsIsRefused() {
         assertThat(failure(service.write(writeTo(new LayerId(200), 1, 1))))
                 .isEqualTo(ErrorCode.UNKNOWN_LAYER);
