@@ -12,7 +12,7 @@ import java.util.OptionalInt;
  */
 public record ClusterLevel(int inForce, int required) {
     /** The highest level that this build can work at. It works at all lower ones, too. */
-    public static final int NEWEST = 3;
+    public static final int NEWEST = 4;
 
     /**
      * From this level on only the meta group has the whole map, and snapshots are records of their
@@ -22,6 +22,9 @@ public record ClusterLevel(int inForce, int required) {
 
     /** From this level on a cluster can have keys, tokens and an audit log. */
     public static final int TRUST = 3;
+
+    /** From this level on rights, times and a project's limits are checked where entries apply. */
+    public static final int CHECKS_AT_APPLY = 4;
 
     /** As programs tell it in their messages. Those of level 0 tell nothing. */
     public static final OptionalInt TOLD = OptionalInt.of(NEWEST);

@@ -114,7 +114,7 @@ class UpgradeTest {
         nanos += Duration.ofMillis(NodeObservations.GATEWAY_DOWN_MS + 1).toNanos();
         beat(0, 1, 2, 3);
         upgrade.begin().join();
-        assertThatThrownBy(() -> upgrade.admit("gw1", OLD)).hasMessageContaining("needs level 3");
+        assertThatThrownBy(() -> upgrade.admit("gw1", OLD)).hasMessageContaining("needs level 4");
         upgrade.admit("gw1", ClusterLevel.TOLD);
     }
 
