@@ -50,9 +50,13 @@
     <assertj.version>3.27.6</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
     <errorprone.version>2.42.0</errorprone.version>
+    <nullaway.version>0.14.4</nullaway.version>
+    <jspecify.version>1.0.1</jspecify.version>
     <spotless.version>3.11.0</spotless.version>
     <google.java.format.version>1.28.0</google.java.format.version>
     <surefire.version>3.5.4</surefire.version>
+
+    <mirach.errorprone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:UnusedVariable:ERROR -Xep:FutureReturnValueIgnored:OFF -XepExcludedPaths:.*/target/generated-sources/.*</mirach.errorprone>
 
     <!-- To run integration tests alone: -DskipUnitTests -->
     <skipUnitTests>false</skipUnitTests>
@@ -232,6 +236,12 @@
       <artifactId>slf4j-api</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.jspecify</groupId>
+      <artifactId>jspecify</artifactId>
+      <version>${jspecify.version}</version>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
@@ -303,7 +313,7 @@
             <arg>-XDstringConcat=inline</arg>
             <arg>--should-stop=ifError=FLOW</arg>
             <arg>-Xlint:all,-processing,-serial,-classfile,-options,-try</arg>
-            <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:UnusedVariable:ERROR -Xep:FutureReturnValueIgnored:OFF -XepExcludedPaths:.*/target/generated-sources/.*</arg>
+            <arg>${mirach.errorprone} -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</arg>
           </compilerArgs>
           <annotationProcessorPaths>
             <path>
@@ -311,8 +321,28 @@
               <artifactId>error_prone_core</artifactId>
               <version>${errorprone.version}</version>
             </path>
+            <path>
+              <groupId>com.uber.nullaway</groupId>
+              <artifactId>nullaway</artifactId>
+              <version>${nullaway.version}</version>
+            </path>
           </annotationProcessorPaths>
         </configuration>
+        <executions>
+          <!-- NullAway checks the packages that are @NullMarked, but not their tests. -->
+          <execution>
+            <id>default-testCompile</id>
+            <configuration>
+              <compilerArgs>
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>-XDstringConcat=inline</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <arg>-Xlint:all,-processing,-serial,-classfile,-options,-try</arg>
+                <arg>${mirach.errorprone} -Xep:NullAway:OFF</arg>
+              </compilerArgs>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <!-- Unit tests: *Test, quick. Integration tests: *IT, in-process clusters, processes, real clients. -->
       <plugin>
@@ -401,6 +431,16 @@
                 <arg>-XDstringConcat=inline</arg>
               </compilerArgs>
             </configuration>
+            <executions>
+              <execution>
+                <id>default-testCompile</id>
+                <configuration>
+                  <compilerArgs combine.self="override">
+                    <arg>-XDstringConcat=inline</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+            </executions>
           </plugin>
         </plugins>
       </build>

@@ -1,6 +1,6 @@
 package io.mirach.server.admin;
 
-import static io.mirach.server.admin.HttpMessages.body;
+import static io.mirach.server.admin.http.HttpMessages.body;
 
 import io.javalin.http.HandlerType;
 import io.mirach.admin.Routes;
@@ -15,6 +15,10 @@ import io.mirach.admin.access.RotateRequest;
 import io.mirach.model.trust.Permission;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.server.admin.access.GrantAdmin;
+import io.mirach.server.admin.http.ApiCallers;
+import io.mirach.server.admin.http.HttpMessages;
+import io.mirach.server.admin.http.Paging;
 
 /** The admin API's routes about keys, tokens, the CA and the audit log. */
 final class AccessRoutes {

@@ -1,7 +1,7 @@
 package io.mirach.server.admin;
 
-import static io.mirach.server.admin.HttpMessages.answer;
-import static io.mirach.server.admin.HttpMessages.body;
+import static io.mirach.server.admin.http.HttpMessages.answer;
+import static io.mirach.server.admin.http.HttpMessages.body;
 
 import io.javalin.Javalin;
 import io.javalin.config.JavalinConfig;
@@ -19,6 +19,9 @@ import io.mirach.model.trust.Permission;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.WebPageGuard;
+import io.mirach.server.admin.http.ApiCallers;
+import io.mirach.server.admin.http.ApiConnectors;
+import io.mirach.server.admin.http.LeaderForwarding;
 import io.mirach.server.telemetry.NodeMetrics;
 import io.mirach.tls.Authenticator;
 import java.io.IOException;
@@ -41,13 +44,12 @@ import org.slf4j.LoggerFactory;
  */
 public final class AdminServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AdminServer.class);
-    static final String HEALTH = "/healthz";
 
     private static final int MAX_THREADS = 160;
     // Of these; the others are there for what never waits.
     private static final int MAX_WAITING = 128;
     private static final Set<String> NEVER_WAIT =
-            Set.of(HEALTH, "/metrics", Routes.NODE, Routes.CLUSTER);
+            Set.of(ApiCallers.HEALTH, "/metrics", Routes.NODE, Routes.CLUSTER);
     private static final String COUNTED = "mirach.counted";
     private static final int MIN_THREADS = 2;
     private static final int IDLE_MS = 30_000;
@@ -195,7 +197,11 @@ public final class AdminServer implements AutoCloseable {
 
     private void routes(JavalinConfig config) {
         ApiRoutes routes = new ApiRoutes(config, node, membership, callers);
-        routes.here(HandlerType.GET, HEALTH, Permission.PUBLIC, request -> request.result("ok\n"));
+        routes.here(
+                HandlerType.GET,
+                ApiCallers.HEALTH,
+                Permission.PUBLIC,
+                request -> request.result("ok\n"));
         routes.here(
                 HandlerType.GET,
                 "/metrics",

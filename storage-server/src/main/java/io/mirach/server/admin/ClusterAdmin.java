@@ -3,6 +3,25 @@ package io.mirach.server.admin;
 import io.mirach.admin.ClusterView;
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.model.trust.Caller;
+import io.mirach.server.admin.access.AuditAdmin;
+import io.mirach.server.admin.access.ClosingAdmin;
+import io.mirach.server.admin.access.GrantAdmin;
+import io.mirach.server.admin.access.ProjectAdmin;
+import io.mirach.server.admin.gateway.AccessAdmin;
+import io.mirach.server.admin.gateway.GatewayAdmin;
+import io.mirach.server.admin.health.SecurityReport;
+import io.mirach.server.admin.health.StatusAdmin;
+import io.mirach.server.admin.leader.MetaLeader;
+import io.mirach.server.admin.leader.Outlook;
+import io.mirach.server.admin.node.NodeAdmin;
+import io.mirach.server.admin.node.RecoveryAdmin;
+import io.mirach.server.admin.node.ScrubAdmin;
+import io.mirach.server.admin.volume.CloneAdmin;
+import io.mirach.server.admin.volume.Creations;
+import io.mirach.server.admin.volume.EncryptionAdmin;
+import io.mirach.server.admin.volume.SnapshotAdmin;
+import io.mirach.server.admin.volume.TrashAdmin;
+import io.mirach.server.admin.volume.VolumeAdmin;
 import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.cluster.BlockQueries;
 import io.mirach.server.cluster.ClusterMap;
@@ -118,7 +137,7 @@ public final class ClusterAdmin {
         return new ScrubAdmin(leader, parts.verification(), parts.clock());
     }
 
-    RecoveryAdmin recoveryAdmin() {
+    public RecoveryAdmin recoveryAdmin() {
         return new RecoveryAdmin(leader, parts.observations(), parts.clock(), UUID::randomUUID);
     }
 

@@ -1,11 +1,11 @@
 package io.mirach.server.admin;
 
-import static io.mirach.server.admin.HttpMessages.body;
-import static io.mirach.server.admin.HttpMessages.digest;
-import static io.mirach.server.admin.HttpMessages.isSet;
-import static io.mirach.server.admin.HttpMessages.nodeName;
-import static io.mirach.server.admin.HttpMessages.pg;
-import static io.mirach.server.admin.HttpMessages.query;
+import static io.mirach.server.admin.http.HttpMessages.body;
+import static io.mirach.server.admin.http.HttpMessages.digest;
+import static io.mirach.server.admin.http.HttpMessages.isSet;
+import static io.mirach.server.admin.http.HttpMessages.nodeName;
+import static io.mirach.server.admin.http.HttpMessages.pg;
+import static io.mirach.server.admin.http.HttpMessages.query;
 
 import io.mirach.admin.AddNodeRequest;
 import io.mirach.admin.GatewayView;
@@ -15,6 +15,7 @@ import io.mirach.admin.RecoverRequest;
 import io.mirach.admin.Routes;
 import io.mirach.admin.ScrubRequest;
 import io.mirach.model.trust.Permission;
+import io.mirach.server.admin.http.Paging;
 
 /** The admin API's routes about the cluster, its nodes, gateways and placement groups. */
 final class ClusterRoutes {

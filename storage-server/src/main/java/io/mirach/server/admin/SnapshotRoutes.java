@@ -1,9 +1,9 @@
 package io.mirach.server.admin;
 
-import static io.mirach.server.admin.HttpMessages.body;
-import static io.mirach.server.admin.HttpMessages.query;
-import static io.mirach.server.admin.HttpMessages.queryNumber;
-import static io.mirach.server.admin.HttpMessages.volumeName;
+import static io.mirach.server.admin.http.HttpMessages.body;
+import static io.mirach.server.admin.http.HttpMessages.query;
+import static io.mirach.server.admin.http.HttpMessages.queryNumber;
+import static io.mirach.server.admin.http.HttpMessages.volumeName;
 
 import io.javalin.http.Context;
 import io.mirach.admin.CloneRequest;
@@ -18,6 +18,11 @@ import io.mirach.model.VolumeName;
 import io.mirach.model.trust.Permission;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.server.admin.http.HttpMessages;
+import io.mirach.server.admin.http.IdempotencyKey;
+import io.mirach.server.admin.http.IfMatch;
+import io.mirach.server.admin.http.Paging;
+import io.mirach.server.admin.volume.NamedVolume;
 import java.util.Optional;
 
 /** The admin API's routes about snapshots and clones. */

@@ -1,10 +1,10 @@
 package io.mirach.server.admin;
 
-import static io.mirach.server.admin.HttpMessages.body;
-import static io.mirach.server.admin.HttpMessages.isSet;
-import static io.mirach.server.admin.HttpMessages.query;
-import static io.mirach.server.admin.HttpMessages.queryNumber;
-import static io.mirach.server.admin.HttpMessages.volumeName;
+import static io.mirach.server.admin.http.HttpMessages.body;
+import static io.mirach.server.admin.http.HttpMessages.isSet;
+import static io.mirach.server.admin.http.HttpMessages.query;
+import static io.mirach.server.admin.http.HttpMessages.queryNumber;
+import static io.mirach.server.admin.http.HttpMessages.volumeName;
 
 import io.javalin.http.Context;
 import io.mirach.admin.CreateVolumeRequest;
@@ -21,6 +21,10 @@ import io.mirach.model.Project;
 import io.mirach.model.trust.Permission;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.server.admin.http.HttpMessages;
+import io.mirach.server.admin.http.IdempotencyKey;
+import io.mirach.server.admin.http.Paging;
+import io.mirach.server.admin.volume.NamedVolume;
 
 /** The admin API's routes about volumes, who may use them, projects and the trash. */
 final class VolumeRoutes {

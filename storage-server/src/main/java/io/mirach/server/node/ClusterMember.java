@@ -14,7 +14,7 @@ import io.mirach.raft.RaftGroupMembers;
 import io.mirach.raft.RaftHost;
 import io.mirach.server.admin.AdminServer;
 import io.mirach.server.admin.ClusterAdmin;
-import io.mirach.server.admin.LeaderForwarding;
+import io.mirach.server.admin.http.LeaderForwarding;
 import io.mirach.server.cluster.ClusterMap;
 import io.mirach.server.cluster.MapFollowing;
 import io.mirach.server.cluster.MetaGroup;

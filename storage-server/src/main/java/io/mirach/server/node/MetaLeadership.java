@@ -2,7 +2,7 @@ package io.mirach.server.node;
 
 import io.mirach.model.ClusterImage;
 import io.mirach.raft.RoleChange;
-import io.mirach.server.admin.Outlook;
+import io.mirach.server.admin.leader.Outlook;
 import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.cluster.SealTerms;

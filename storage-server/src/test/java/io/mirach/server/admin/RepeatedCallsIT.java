@@ -9,6 +9,8 @@ import io.mirach.model.Attachment;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.cluster.MapScope;
 import io.mirach.server.InProcessCluster;
+import io.mirach.server.admin.http.IdempotencyKey;
+import io.mirach.server.admin.http.IfMatch;
 import io.mirach.server.metadata.MetaFixtures;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;

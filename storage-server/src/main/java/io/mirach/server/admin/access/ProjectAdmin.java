@@ -1,0 +1,66 @@
+package io.mirach.server.admin.access;
+
+import io.mirach.admin.ProjectView;
+import io.mirach.model.ClusterImage;
+import io.mirach.model.Project;
+import io.mirach.model.VolumeLabels;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import io.mirach.server.admin.leader.MetaLeader;
+import io.mirach.server.metadata.VolumeCommand;
+import java.util.List;
+import java.util.TreeSet;
+
+/** The admin API's part about projects, on the meta leader. Blocks. Thread-safe. */
+public final class ProjectAdmin {
+    private final MetaLeader leader;
+
+    public ProjectAdmin(MetaLeader leader) {
+        this.leader = leader;
+    }
+
+    public List<ProjectView> all() {
+        ClusterImage image = leader.readyImage();
+        TreeSet<String> names = new TreeSet<>(image.projects().keySet());
+        names.add(VolumeLabels.DEFAULT_PROJECT);
+        return names.stream()
+                .filter(name -> leader.caller().tenant().orElse(name).equals(name))
+                .map(name -> view(image, name))
+                .toList();
+    }
+
+    private static ProjectView view(ClusterImage image, String name) {
+        return new ProjectView(name, image.project(name).quota(), image.volumes().useOf(name));
+    }
+
+    public ProjectView set(String name, Project.QuotaChange change) {
+        leader.readyImage();
+        leader.change(new VolumeCommand.SetProject(name, change));
+        return view(leader.readyImage(), name);
+    }
+
+    public void remove(String name) {
+        leader.readyImage();
+        // They would get the next project of that name.
+        leader.state().security().stream()
+                .flatMap(security -> security.trust().grants().values().stream())
+                .filter(grant -> grant.projects().contains(name))
+                .findFirst()
+                .ifPresent(
+                        grant -> {
+                            throw new MirachException(
+                                            ErrorCode.CONFLICT,
+                                            grant.role().word()
+                                                    + " "
+                                                    + grant.name()
+                                                    + " has access to project "
+                                                    + name)
+                                    .withRemedy(
+                                            "mirach access revoke "
+                                                    + grant.role().kind()
+                                                    + " "
+                                                    + grant.name());
+                        });
+        leader.change(new VolumeCommand.RemoveProject(name));
+    }
+}

@@ -1,0 +1,237 @@
+package io.mirach.server.admin.gateway;
+
+import io.mirach.admin.DetachRequest;
+import io.mirach.admin.ExportRequest;
+import io.mirach.admin.ExportView;
+import io.mirach.model.Attachment;
+import io.mirach.model.Audience;
+import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
+import io.mirach.model.Export;
+import io.mirach.model.Gateway;
+import io.mirach.model.NbdUri;
+import io.mirach.model.Volume;
+import io.mirach.model.VolumeAccess;
+import io.mirach.model.VolumeId;
+import io.mirach.model.trust.Role;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import io.mirach.server.admin.leader.MetaLeader;
+import io.mirach.server.admin.volume.NamedVolume;
+import io.mirach.server.cluster.AttachmentTerms;
+import io.mirach.server.cluster.ClusterService;
+import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.metadata.AccessCommand;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * The admin API's part about who may use a volume: exports and attachments, on the meta leader.
+ * Blocks. Thread-safe.
+ */
+public final class AccessAdmin {
+    private final MetaLeader leader;
+    private final GatewayAdmin gatewayAdmin;
+    private final ClusterService service;
+    private final NodeObservations observations;
+    private final AttachmentTerms terms;
+
+    public AccessAdmin(
+            MetaLeader leader,
+            GatewayAdmin gatewayAdmin,
+            ClusterService service,
+            NodeObservations observations,
+            AttachmentTerms terms) {
+        this.leader = leader;
+        this.gatewayAdmin = gatewayAdmin;
+        this.service = service;
+        this.observations = observations;
+        this.terms = terms;
+    }
+
+    /**
+     * @param patience for how long to wait until the attachment is live
+     */
+    public ExportView export(NamedVolume named, ExportRequest request, Duration patience)
+            throws InterruptedException {
+        ClusterImage image = leader.readyImage();
+        Volume volume = named.in(image);
+        String gateway =
+                request.gateway().isPresent() ? request.gateway().get() : gatewayAdmin.only(image);
+        if (leader.caller().tenant().isPresent() && !image.gateways().containsKey(gateway)) {
+            throw new MirachException(
+                            ErrorCode.NO_SUCH_GATEWAY,
+                            "no gateway of this project is named '" + gateway + "'")
+                    .withRemedy(
+                            "an administrator gives it one by 'mirach gateway add NAME --project PROJECT'");
+        }
+        request.audience().ifPresent(audience -> requireReachable(audience, image, gateway));
+        Export export = new Export(volume.id(), gateway, request.mode(), 0, request.audience());
+        leader.change(
+                new AccessCommand.SetExport(
+                        export,
+                        request.force(),
+                        migrationWindowMs(request),
+                        service.expired(volume.id())));
+        await(
+                patience,
+                "gateway " + gateway + " has not attached the volume",
+                now ->
+                        now.accessTo(volume.id())
+                                .heldBy(gateway)
+                                .filter(
+                                        held ->
+                                                held.state() == Attachment.State.LIVE
+                                                        && held.mode() == request.mode())
+                                .isPresent());
+        return leader.reports(image).export(export);
+    }
+
+    private void requireReachable(Audience audience, ClusterImage image, String gateway) {
+        leader.requireLevel(ClusterLevel.TRUST, "an export for an audience");
+        for (String client : audience.clients()) {
+            if (leader.security().trust().keyOf(Role.CLIENT, client).isEmpty()) {
+                throw new MirachException(
+                                ErrorCode.NO_SUCH_ACCESS, "no client is named '" + client + "'")
+                        .withRemedy("mirach gateway client-cert " + client + " --dir FOLDER");
+            }
+        }
+        Optional.ofNullable(image.gateways().get(gateway))
+                .map(Gateway::nbdUris)
+                .ifPresent(
+                        uris -> {
+                            boolean unix =
+                                    audience.owner().isEmpty()
+                                            || uris.stream().anyMatch(NbdUri::isUnix);
+                            if (!unix
+                                    || (!audience.clients().isEmpty()
+                                            && uris.stream().allMatch(NbdUri::isUnix))) {
+                                throw new MirachException(
+                                                ErrorCode.CONFLICT,
+                                                "gateway "
+                                                        + gateway
+                                                        + " listens on no "
+                                                        + (unix ? "TCP port" : "unix socket"))
+                                        .withRemedy("add one under 'listen' in its configuration");
+                            }
+                        });
+    }
+
+    private void await(Duration patience, String otherwise, Predicate<ClusterImage> done) {
+        if (!patience.isZero() && !done.test(leader.settled(done, patience.toMillis()))) {
+            throw new MirachException(
+                            ErrorCode.TIMEOUT, otherwise + " within " + patience.toMillis() + " ms")
+                    .withRemedy("the order stands; repeat the request to wait longer");
+        }
+    }
+
+    private static long migrationWindowMs(ExportRequest request) {
+        long windowMs = request.migrationWindowMs().orElse(0L);
+        if (windowMs < 0 || windowMs > ClusterService.MAX_MIGRATION_WINDOW_MS) {
+            throw new MirachException(
+                    ErrorCode.INVALID_ARGUMENT,
+                    "a migration window is at most "
+                            + ClusterService.MAX_MIGRATION_WINDOW_MS / 1000
+                            + " s");
+        }
+        if (windowMs > 0 && request.force()) {
+            throw new MirachException(
+                    ErrorCode.INVALID_ARGUMENT,
+                    "an attachment is taken over either by force or by a migration");
+        }
+        return windowMs;
+    }
+
+    /**
+     * @param gateway whose order; may be left out if there is only one
+     * @param patience for how long to wait until the attachment is gone
+     */
+    public void removeExport(NamedVolume named, Optional<String> gateway, Duration patience) {
+        ClusterImage image = leader.readyImage();
+        VolumeId id = named.in(image).id();
+        List<String> ordered =
+                image.accessTo(id).exports().stream()
+                        .map(Export::gateway)
+                        .filter(g -> gateway.isEmpty() || g.equals(gateway.get()))
+                        .toList();
+        Optional<String> meant =
+                ordered.isEmpty() ? gateway : Optional.of(only(named.name(), ordered));
+        if (!ordered.isEmpty()) {
+            leader.change(new AccessCommand.RemoveExport(id, meant.orElseThrow()));
+        }
+        await(
+                patience,
+                "the volume was not detached",
+                now ->
+                        now.accessTo(id).attachments().stream()
+                                .noneMatch(left -> meant.map(left.gateway()::equals).orElse(true)));
+    }
+
+    private static String only(String volume, List<String> gateways) {
+        if (gateways.size() == 1) {
+            return gateways.get(0);
+        }
+        throw new MirachException(
+                        ErrorCode.INVALID_ARGUMENT,
+                        "volume "
+                                + volume
+                                + " is at "
+                                + gateways.size()
+                                + " gateways: name one of "
+                                + String.join(", ", gateways))
+                .withRemedy("add --gateway NAME");
+    }
+
+    public void detach(NamedVolume named, DetachRequest request) {
+        String name = named.name();
+        ClusterImage image = leader.readyImage();
+        Volume volume = named.in(image);
+        VolumeAccess access = image.accessTo(volume.id());
+        List<String> holders =
+                access.held()
+                        .map(Attachment::gateway)
+                        .filter(
+                                g ->
+                                        request.gateway().isEmpty()
+                                                || g.equals(request.gateway().get()))
+                        .toList();
+        if (holders.isEmpty()) {
+            throw new MirachException(
+                    ErrorCode.NOT_ATTACHED,
+                    "volume "
+                            + name
+                            + " is not attached"
+                            + request.gateway().map(g -> " at gateway " + g).orElse(""));
+        }
+        Attachment attachment = access.heldBy(only(name, holders)).orElseThrow();
+        if (!request.force() && isHeard(image, attachment)) {
+            throw new MirachException(
+                            ErrorCode.VOLUME_IN_USE,
+                            "gateway "
+                                    + attachment.gateway()
+                                    + " on "
+                                    + attachment.host()
+                                    + " is alive and holds volume "
+                                    + name)
+                    .withRemedy("disconnect its NBD clients, or add --force to fence it");
+        }
+        MetaLeader.join(
+                request.force()
+                        ? service.revoke(
+                                leader::order,
+                                volume.id(),
+                                attachment.gateway(),
+                                "an operator detached it by force")
+                        : service.release(leader::order, volume.id(), attachment.epoch()),
+                MetaLeader.CHANGE_TIMEOUT_MS);
+    }
+
+    /** Whether its gateway announces itself, or its holder, which need not be one, renews it. */
+    private boolean isHeard(ClusterImage image, Attachment attachment) {
+        return image.gateways().containsKey(attachment.gateway())
+                ? observations.isGatewayUp(attachment.gateway())
+                : terms.leftMs(attachment.epoch()) > 0;
+    }
+}

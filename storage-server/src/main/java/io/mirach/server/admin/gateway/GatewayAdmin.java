@@ -1,0 +1,138 @@
+package io.mirach.server.admin.gateway;
+
+import io.mirach.admin.GatewayView;
+import io.mirach.model.ClusterImage;
+import io.mirach.model.Volume;
+import io.mirach.model.VolumeAccess;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import io.mirach.server.admin.leader.MetaLeader;
+import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.metadata.AccessCommand;
+import io.mirach.server.metadata.NodeCommand;
+import java.util.List;
+
+/** What administrators do with gateways; on the meta leader. Blocks. Thread-safe. */
+public final class GatewayAdmin {
+    private static final long POLL_HEARTBEATS_MS = 100;
+
+    private final MetaLeader leader;
+    private final NodeObservations observations;
+
+    public GatewayAdmin(MetaLeader leader, NodeObservations observations) {
+        this.leader = leader;
+        this.observations = observations;
+    }
+
+    /** A tenant gets those of its project, and does not learn what was taken from them. */
+    public List<GatewayView> all() {
+        List<GatewayView> all = leader.reports(leader.readyImage()).gateways();
+        return leader.caller().tenant().isEmpty()
+                ? all
+                : all.stream().map(GatewayView::withoutEnded).toList();
+    }
+
+    /** The gateway that is meant if none is named: the only one, or the only one that is up. */
+    String only(ClusterImage image) throws InterruptedException {
+        List<String> known = image.gateways().keySet().stream().sorted().toList();
+        if (known.isEmpty()) {
+            throw new MirachException(ErrorCode.NO_SUCH_GATEWAY, "no gateway is known")
+                    .withRemedy(
+                            leader.caller()
+                                    .tenant()
+                                    .map(
+                                            project ->
+                                                    "ask an administrator for one of project "
+                                                            + project)
+                                    .orElse("mirach gateway start --config FILE"));
+        }
+        if (known.size() == 1) {
+            return known.get(0);
+        }
+        awaitHeard(known);
+        List<String> up = known.stream().filter(observations::isGatewayUp).toList();
+        if (up.size() == 1) {
+            return up.get(0);
+        }
+        throw new MirachException(
+                        ErrorCode.INVALID_ARGUMENT,
+                        up.isEmpty()
+                                ? "none of the "
+                                        + known.size()
+                                        + " gateways is up: name one of "
+                                        + String.join(", ", known)
+                                : "there are "
+                                        + up.size()
+                                        + " gateways: name one of "
+                                        + String.join(", ", up))
+                .withRemedy("add --gateway NAME");
+    }
+
+    /** A new leader has heard no gateway yet, and calls each of them up for a while. */
+    private void awaitHeard(List<String> gateways) throws InterruptedException {
+        while (observations.gatheringMs() <= NodeObservations.GATEWAY_DOWN_MS
+                && gateways.stream().anyMatch(g -> observations.gatewayLastSeenMs(g).isEmpty())) {
+            observations.awaitNews(POLL_HEARTBEATS_MS);
+        }
+    }
+
+    /**
+     * Removes a gateway, and withdraws its orders to offer volumes.
+     *
+     * @param force also if it is up or holds volumes: they are taken from it
+     */
+    public void remove(String name, boolean force) throws InterruptedException {
+        ClusterImage image = leader.readyImage();
+        if (!image.gateways().containsKey(name)) {
+            throw new MirachException(
+                            ErrorCode.NO_SUCH_GATEWAY, "no gateway is named '" + name + "'")
+                    .withRemedy("mirach gateway ls");
+        }
+        leader.requireLevel(1, "removing a gateway");
+        if (!force) {
+            requireGone(image, name);
+        }
+        for (VolumeAccess access : image.access().values()) {
+            if (access.heldBy(name).isPresent()) {
+                leader.change(
+                        new AccessCommand.Revoke(
+                                access.volume(),
+                                name,
+                                "an operator removed gateway " + name + " by force"));
+            } else if (access.exportAt(name).isPresent()) {
+                leader.change(new AccessCommand.RemoveExport(access.volume(), name));
+            }
+        }
+        leader.change(new NodeCommand.RemoveGateway(name));
+    }
+
+    private void requireGone(ClusterImage image, String name) throws InterruptedException {
+        List<String> held =
+                image.access().values().stream()
+                        .filter(access -> access.heldBy(name).isPresent())
+                        .map(VolumeAccess::volume)
+                        .map(image.volumes()::get)
+                        .map(Volume::name)
+                        .sorted()
+                        .toList();
+        if (!held.isEmpty()) {
+            throw new MirachException(
+                            ErrorCode.VOLUME_IN_USE,
+                            "gateway '" + name + "' holds " + String.join(", ", held))
+                    .withRemedy(
+                            "mirach detach "
+                                    + held.get(0)
+                                    + " --gateway "
+                                    + name
+                                    + "; or add --force, which takes them from it");
+        }
+        awaitHeard(List.of(name));
+        if (observations.isGatewayUp(name)) {
+            throw new MirachException(ErrorCode.CONFLICT, "gateway '" + name + "' is up")
+                    .withRemedy(
+                            "stop it, and repeat this after "
+                                    + NodeObservations.GATEWAY_DOWN_MS / 1000
+                                    + " s");
+        }
+    }
+}

@@ -1,0 +1,5 @@
+/** Gateways, their exports, and attachments. */
+@NullMarked
+package io.mirach.server.admin.gateway;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,302 @@
+package io.mirach.server.admin.health;
+
+import io.mirach.admin.NodeSummary;
+import io.mirach.admin.PgView;
+import io.mirach.admin.StatusView.Health;
+import io.mirach.raft.ReplicaStatus;
+import io.mirach.server.admin.leader.ClusterReports;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** Judges the health of placement groups and their replicas. */
+final class GroupHealth {
+    /** A replica that something is wrong with. */
+    private record Troubled(PgView pg, PgView.Member member) {
+        private static String progress(PgView.Backfill backfill) {
+            return backfill.round() == 0
+                    ? "waits for its turn"
+                    : "round "
+                            + backfill.round()
+                            + ", "
+                            + (backfill.doneBytes() >> 20)
+                            + " of "
+                            + (backfill.totalBytes() >> 20)
+                            + " MiB";
+        }
+
+        private Optional<String> damage() {
+            PgView.Damage damage = member.damage();
+            return damage.beyondRepair()
+                    .or(() -> Optional.of(damage.blocks() + " blocks are damaged"))
+                    .filter(what -> !damage.intact());
+        }
+
+        @Override
+        public String toString() {
+            return name(pg)
+                    + " on "
+                    + member.node()
+                    + ", data dir "
+                    + member.dataDir()
+                    + member.lostBecause()
+                            .or(this::damage)
+                            .or(() -> member.backfill().map(Troubled::progress))
+                            .map(because -> ": " + because)
+                            .orElse(
+                                    member.lagEntries() < 0
+                                            ? ""
+                                            : ": " + member.lagEntries() + " entries behind");
+        }
+    }
+
+    private final HealthReasons reasons;
+
+    GroupHealth(HealthReasons reasons) {
+        this.reasons = reasons;
+    }
+
+    void judge(List<PgView> all, List<NodeSummary> nodes) {
+        judgeServing(all, PgView.Condition.UNSERVED);
+        judgeServing(all, PgView.Condition.CREATING);
+        all.forEach(this::judgeRecovery);
+        all.forEach(this::judgeScrub);
+        Map<String, Map<String, List<Troubled>>> byNode = new HashMap<>();
+        for (PgView pg : all) {
+            for (PgView.Member member : pg.members()) {
+                trouble(pg, member)
+                        .ifPresent(
+                                code ->
+                                        byNode.computeIfAbsent(
+                                                        member.node(), node -> new TreeMap<>())
+                                                .computeIfAbsent(code, c -> new ArrayList<>())
+                                                .add(new Troubled(pg, member)));
+            }
+        }
+        for (NodeSummary node : nodes) {
+            byNode.getOrDefault(node.name(), Map.of())
+                    .forEach((code, replicas) -> judgeReplicas(code, replicas, node));
+        }
+    }
+
+    /** It is told until somebody says that what is left of before may go. */
+    private void judgeRecovery(PgView pg) {
+        if (pg.recovery().filter(recovery -> !recovery.discards()).isEmpty()) {
+            return;
+        }
+        PgView.Recovery recovery = pg.recovery().get();
+        Instant at = Instant.ofEpochMilli(recovery.orderedAtMs()).truncatedTo(ChronoUnit.SECONDS);
+        if (pg.state() == PgView.Condition.RECOVERING) {
+            reasons.add(
+                    Health.ERROR,
+                    "PG_RECOVERING",
+                    name(pg)
+                            + (recovery.appliedIndex() < 0
+                                    ? " is to begin anew, empty, on "
+                                    : " is to go on from the replica on ")
+                            + recovery.survivor()
+                            + ", as ordered at "
+                            + at
+                            + "; until it has taken over nothing is served",
+                    "mirach pg ls --watch; the log of node " + recovery.survivor());
+            return;
+        }
+        reasons.add(
+                Health.WARN,
+                "PG_RECOVERED",
+                name(pg)
+                        + (recovery.appliedIndex() < 0
+                                ? " had lost every replica and began anew, empty, at " + at
+                                : " had lost its majority and was recovered at "
+                                        + at
+                                        + " from the replica on "
+                                        + recovery.survivor()
+                                        + ", with possible loss")
+                        + ": check what is on the volumes that use it"
+                        + (recovery.leftOn().isEmpty()
+                                ? ""
+                                : "; what it was before is kept on "
+                                        + String.join(", ", recovery.leftOn())),
+                "when all is checked: mirach pg recover " + name(pg) + " --discard-old");
+    }
+
+    private void judgeScrub(PgView pg) {
+        pg.scrub()
+                .finding()
+                .ifPresent(
+                        finding ->
+                                reasons.add(
+                                        Health.ERROR,
+                                        "PG_DIFFERENT",
+                                        name(pg) + ": " + finding,
+                                        "mirach pg verify " + name(pg)));
+    }
+
+    private void judgeServing(List<PgView> all, PgView.Condition condition) {
+        List<PgView> groups = all.stream().filter(pg -> pg.state() == condition).toList();
+        if (groups.isEmpty()) {
+            return;
+        }
+        boolean one = groups.size() == 1;
+        List<String> items = one ? List.of() : groups.stream().map(GroupHealth::name).toList();
+        if (condition == PgView.Condition.UNSERVED) {
+            reasons.add(
+                    Health.ERROR,
+                    "PG_NO_LEADER",
+                    names(groups)
+                            + (one
+                                    ? " has no leader: nothing in it is served"
+                                    : " have no leader: nothing in them is served"),
+                    one
+                            ? "mirach node ls; if its disks are gone: mirach pg recover "
+                                    + name(groups.get(0))
+                                    + " --dry-run"
+                            : "mirach node ls; if their disks are gone: mirach pg recover PG"
+                                    + " --dry-run",
+                    items);
+        } else {
+            reasons.add(
+                    Health.WARN,
+                    "PG_CREATING",
+                    names(groups) + (one ? " is" : " are") + " being created",
+                    "mirach pg ls --watch; if its nodes are gone: mirach pg recover PG --empty",
+                    items);
+        }
+    }
+
+    /** What is wrong with a replica of a group that is served, or lost whether served or not. */
+    private static Optional<String> trouble(PgView pg, PgView.Member member) {
+        if (member.incoming()) {
+            // Its state says nothing of those that count.
+            return Optional.empty();
+        }
+        if (member.lostBecause().isPresent()) {
+            return Optional.of("REPLICA_LOST");
+        }
+        if (pg.state() != PgView.Condition.DEGRADED && pg.state() != PgView.Condition.HEALTHY) {
+            return Optional.empty();
+        }
+        if (!member.damage().intact()) {
+            return Optional.of("REPLICA_DAMAGED");
+        }
+        if (member.needsBackfill()) {
+            return Optional.of("REPLICA_NEEDS_BACKFILL");
+        }
+        if (member.role().equals(ClusterReports.UNREACHABLE)) {
+            return Optional.of("REPLICA_MISSING");
+        }
+        if (member.role().equals(ReplicaStatus.Role.LISTENER.name())) {
+            return Optional.of("REPLICA_WITHOUT_VOTE");
+        }
+        return member.lagEntries() > ClusterReports.LAGGING_ENTRIES
+                ? Optional.of("REPLICA_LAGS")
+                : Optional.empty();
+    }
+
+    private void judgeReplicas(String code, List<Troubled> replicas, NodeSummary node) {
+        String have =
+                names(replicas.stream().map(Troubled::pg).toList())
+                        + (replicas.size() == 1 ? " has" : " have")
+                        + " a replica on "
+                        + node.name();
+        boolean down = node.state() == NodeSummary.State.DOWN;
+        List<String> items = replicas.stream().map(Troubled::toString).toList();
+        switch (code) {
+            case "REPLICA_LOST" ->
+                    reasons.add(
+                            Health.ERROR,
+                            code,
+                            have
+                                    + " that is lost: its log is not as the node left it, so it is"
+                                    + " set aside and takes no part",
+                            "mirach pg ls",
+                            items);
+            case "REPLICA_DAMAGED" ->
+                    reasons.add(
+                            Health.WARN,
+                            code,
+                            have
+                                    + (replicas.stream()
+                                                    .anyMatch(
+                                                            r ->
+                                                                    r.member()
+                                                                            .damage()
+                                                                            .beyondRepair()
+                                                                            .isPresent())
+                                            ? " that is to be made anew"
+                                            : " with damaged blocks: they are not served from"
+                                                    + " there, and repaired from another one")
+                                    + "; the disk may be failing",
+                            "mirach pg ls --watch",
+                            items);
+            case "REPLICA_MISSING" ->
+                    reasons.add(
+                            Health.WARN,
+                            code,
+                            have
+                                    + (down
+                                            ? ", which is down"
+                                            : ", which is up and does not answer its leader"),
+                            down ? "mirach node ls" : "see that the nodes reach its raft-address",
+                            items);
+            case "REPLICA_WITHOUT_VOTE" ->
+                    reasons.add(
+                            Health.WARN,
+                            code,
+                            have
+                                    + " that is being made anew: it has no vote until it is proven"
+                                    + " to hold what the others hold",
+                            "mirach pg ls --watch",
+                            items);
+            case "REPLICA_NEEDS_BACKFILL" ->
+                    reasons.add(
+                            Health.WARN,
+                            code,
+                            have
+                                    + (down ? ", which is down and" : " that")
+                                    + " has fallen behind the log that is kept"
+                                    + (replicas.stream()
+                                                    .anyMatch(
+                                                            r -> r.member().backfill().isPresent())
+                                            ? ", and is being brought up"
+                                            : ""),
+                            "mirach pg ls --watch",
+                            items);
+            default ->
+                    reasons.add(
+                            Health.WARN,
+                            code,
+                            have
+                                    + " that is up to "
+                                    + replicas.stream()
+                                            .mapToLong(r -> r.member().lagEntries())
+                                            .max()
+                                            .orElse(0)
+                                    + " entries behind",
+                            "mirach pg ls --watch",
+                            items);
+        }
+    }
+
+    private static String name(PgView pg) {
+        return pg.id() == 0 ? "the meta group" : "pg" + pg.id();
+    }
+
+    /** Names one or two of them, counts more. */
+    private static String names(List<PgView> groups) {
+        List<PgView> placement = groups.stream().filter(pg -> pg.id() != 0).toList();
+        String counted =
+                placement.size() > 1
+                        ? placement.size() + " placement groups"
+                        : placement.stream().map(GroupHealth::name).findFirst().orElse("");
+        if (placement.size() == groups.size()) {
+            return counted;
+        }
+        return placement.isEmpty() ? "the meta group" : "the meta group and " + counted;
+    }
+}

@@ -1,0 +1,293 @@
+package io.mirach.server.admin.health;
+
+import io.mirach.admin.DfView;
+import io.mirach.admin.GatewayView;
+import io.mirach.admin.NodeSummary;
+import io.mirach.admin.PgView;
+import io.mirach.admin.StatusView;
+import io.mirach.admin.StatusView.Health;
+import io.mirach.admin.StatusView.Reason;
+import io.mirach.model.ClusterImage;
+import io.mirach.model.DataDir;
+import io.mirach.model.NodeDuty;
+import io.mirach.model.Replica;
+import io.mirach.model.ReplicaSet;
+import io.mirach.model.StorageNode;
+import io.mirach.model.Volume;
+import io.mirach.protocol.cluster.EndedExport;
+import io.mirach.server.admin.leader.ClusterReports;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** Judges the cluster's health: what is wrong, how bad it is, and the next command to run. */
+final class HealthReport {
+    private final ClusterImage image;
+    private final ClusterReports reports;
+    private final HealthReasons reasons = new HealthReasons();
+
+    private HealthReport(ClusterImage image, ClusterReports reports) {
+        this.image = image;
+        this.reports = reports;
+    }
+
+    static StatusView of(ClusterImage image, ClusterReports reports, Optional<String> metaLeader) {
+        return new HealthReport(image, reports).status(metaLeader);
+    }
+
+    private StatusView status(Optional<String> metaLeader) {
+        List<NodeSummary> nodes = reports.nodes();
+        List<PgView> all = reports.placementGroups();
+        List<GatewayView> gateways = reports.gateways();
+        List<PgView> groups = all.stream().filter(pg -> pg.id() != 0).toList();
+        judgeNodes(nodes);
+        new GroupHealth(reasons).judge(all, nodes);
+        reports.space().df().rows().forEach(this::judgeRoom);
+        reports.slowDisks().forEach(this::judgeSpeed);
+        reports.movedNodes().forEach(this::judgeMove);
+        gateways.forEach(this::judgeGateway);
+        gateways.forEach(this::judgeEnded);
+        image.volumes().values().stream()
+                .filter(Volume::exists)
+                .sorted(Comparator.comparing(Volume::name))
+                .forEach(this::judgeSchedule);
+        List<Reason> found = reasons.sorted();
+        return new StatusView(
+                found.isEmpty() ? Health.OK : found.get(0).severity(),
+                found,
+                Optional.of(image.clusterId()),
+                metaLeader,
+                image.version(),
+                reports.space().capacity(),
+                nodes,
+                new StatusView.PgCounts(
+                        groups.size(),
+                        count(groups, PgView.Condition.HEALTHY),
+                        count(groups, PgView.Condition.DEGRADED),
+                        count(groups, PgView.Condition.UNSERVED)
+                                + count(groups, PgView.Condition.CREATING)
+                                + count(groups, PgView.Condition.RECOVERING)),
+                new StatusView.VolumeCounts(
+                        (int) image.volumes().values().stream().filter(Volume::exists).count(),
+                        (int)
+                                image.access().values().stream()
+                                        .filter(access -> access.held().findAny().isPresent())
+                                        .count(),
+                        reports.space().provisionedBytes()),
+                gateways,
+                reports.attachments());
+    }
+
+    private static int count(List<PgView> groups, PgView.Condition condition) {
+        return (int) groups.stream().filter(pg -> pg.state() == condition).count();
+    }
+
+    private void judgeNodes(List<NodeSummary> nodes) {
+        for (NodeSummary node : nodes) {
+            boolean down = node.state() == NodeSummary.State.DOWN;
+            if (node.duty() == NodeDuty.State.JOINING) {
+                reasons.add(
+                        Health.WARN,
+                        "NODE_JOINING",
+                        "node " + node.name() + " is to join, and has not been heard yet",
+                        "mirach node add " + node.httpAddress());
+            } else if (node.maintenanceLeftMs() > 0) {
+                reasons.add(
+                        Health.WARN,
+                        "NODE_IN_MAINTENANCE",
+                        "node "
+                                + node.name()
+                                + (down
+                                        ? " is down, in a maintenance of "
+                                        : " is in maintenance for ")
+                                + (node.maintenanceLeftMs() / 60_000 + 1)
+                                + " min more",
+                        down ? "" : "mirach node maintain " + node.name() + " --end");
+            } else if (down) {
+                reasons.add(
+                        Health.WARN,
+                        "NODE_DOWN",
+                        "node " + node.name() + " " + since(node),
+                        startCommand(node));
+            }
+            if (node.duty() == NodeDuty.State.DRAINING) {
+                judgeDraining(node);
+            }
+        }
+    }
+
+    private void judgeSchedule(Volume volume) {
+        reports.scheduleLateMs(volume)
+                .ifPresent(
+                        lateMs ->
+                                reasons.add(
+                                        Health.WARN,
+                                        "SCHEDULE_LATE",
+                                        "the next scheduled snapshot of volume "
+                                                + volume.name()
+                                                + " is due for "
+                                                + lateMs / 1000
+                                                + " s: its project, or the volume, may have no"
+                                                + " more",
+                                        "mirach project ls; mirach snapshot ls " + volume.name()));
+    }
+
+    private void judgeDraining(NodeSummary node) {
+        List<String> stuck = groupsStuckOn(node.name());
+        if (node.replicas() == 0) {
+            reasons.add(
+                    Health.WARN,
+                    "NODE_DRAINED",
+                    "node " + node.name() + " is empty, as ordered",
+                    "mirach node remove " + node.name());
+        } else if (!stuck.isEmpty()) {
+            reasons.add(
+                    Health.WARN,
+                    "NODE_DRAINING",
+                    "the drain of node "
+                            + node.name()
+                            + " is stuck: every other node in service already has a replica of "
+                            + String.join(" and of ", stuck),
+                    "mirach node add HOST:PORT, or: mirach node drain "
+                            + node.name()
+                            + " --cancel");
+        } else {
+            reasons.add(
+                    Health.WARN,
+                    "NODE_DRAINING",
+                    "node "
+                            + node.name()
+                            + " is being emptied: "
+                            + node.replicas()
+                            + " replicas are left",
+                    "mirach node drain " + node.name());
+        }
+    }
+
+    /** In words: the groups whose replica on this node has no other node to move to. */
+    private List<String> groupsStuckOn(String node) {
+        List<String> groups = new ArrayList<>();
+        if (isStuckOn(node, image.metaReplicas())) {
+            groups.add("the meta group");
+        }
+        long count =
+                image.placementGroups().values().stream()
+                        .filter(group -> isStuckOn(node, group.replicaSet()))
+                        .count();
+        if (count > 0) {
+            groups.add(count + (count == 1 ? " placement group" : " placement groups"));
+        }
+        return groups;
+    }
+
+    /** A node that joins, is down or in maintenance counts as a place: it has its own warning. */
+    private boolean isStuckOn(String node, ReplicaSet group) {
+        List<String> members = group.replicas().stream().map(Replica::node).toList();
+        return members.contains(node)
+                && image.nodes().values().stream()
+                        .filter(other -> other.duty().state() != NodeDuty.State.DRAINING)
+                        .allMatch(other -> members.contains(other.name()));
+    }
+
+    static String since(NodeSummary node) {
+        return node.lastSeenMs() < 0
+                ? "has not been heard since the meta leader changed"
+                : "was last heard " + node.lastSeenMs() / 1000 + " s ago";
+    }
+
+    static String startCommand(NodeSummary node) {
+        return node.labels()
+                .getOrDefault(
+                        NodeSummary.START_COMMAND_LABEL,
+                        "on that machine: mirach node start --config FILE");
+    }
+
+    private void judgeRoom(DfView.Row row) {
+        String where = row.path() + " on node " + row.node();
+        switch (row.fill()) {
+            case FULL -> reasons.add(Health.ERROR, "FULL", where + " is full", "mirach df");
+            case NEAR_FULL ->
+                    reasons.add(Health.WARN, "NEAR_FULL", where + " is nearly full", "mirach df");
+            case OK -> {}
+        }
+    }
+
+    /** Told for a while: firewalls, gateways and scripts may know the old address. */
+    private void judgeMove(StorageNode before) {
+        StorageNode now = image.nodes().get(before.name());
+        if (now != null && !now.dataDirs().equals(before.dataDirs())) {
+            reasons.add(
+                    Health.WARN,
+                    "NODE_MOVED",
+                    "node "
+                            + now.name()
+                            + " came back with another Raft address: "
+                            + raftAddresses(now)
+                            + ", was "
+                            + raftAddresses(before),
+                    "if nobody moved it, look at that node; this note goes after 10 minutes");
+        }
+    }
+
+    private static String raftAddresses(StorageNode node) {
+        return node.dataDirs().stream()
+                .map(DataDir::raftAddress)
+                .distinct()
+                .collect(Collectors.joining(", "));
+    }
+
+    private void judgeSpeed(ClusterReports.SlowDisk slow) {
+        reasons.add(
+                Health.WARN,
+                "DISK_SLOW",
+                slow.dir().path()
+                        + " on node "
+                        + slow.node()
+                        + " is much slower than the others, or was a minute ago (a write to it"
+                        + " takes "
+                        + slow.dir().syncMs()
+                        + " ms): it leads no group that another data dir can lead",
+                "look at that disk; if it stays so: mirach node drain " + slow.node());
+    }
+
+    private void judgeGateway(GatewayView gateway) {
+        if (gateway.state() == GatewayView.State.DOWN && !gateway.volumes().isEmpty()) {
+            reasons.add(
+                    Health.WARN,
+                    "GATEWAY_DOWN",
+                    "gateway "
+                            + gateway.name()
+                            + " is not heard and holds "
+                            + String.join(", ", gateway.volumes()),
+                    "start it again, or mirach detach "
+                            + gateway.volumes().get(0)
+                            + " --gateway "
+                            + gateway.name()
+                            + " --force");
+        }
+    }
+
+    /** What was taken from a gateway matters as long as it has the order to offer it. */
+    private void judgeEnded(GatewayView gateway) {
+        for (EndedExport ended : gateway.ended()) {
+            boolean ordered =
+                    image.volumeNamed(ended.volume())
+                            .flatMap(v -> image.accessTo(v.id()).exportAt(gateway.name()))
+                            .isPresent();
+            if (ordered && !gateway.volumes().contains(ended.volume())) {
+                reasons.add(
+                        Health.WARN,
+                        "EXPORT_ENDED",
+                        "gateway "
+                                + gateway.name()
+                                + " has the order to offer "
+                                + ended.volume()
+                                + " and does not any more: "
+                                + ended.reason(),
+                        "mirach attach " + ended.volume() + " --gateway " + gateway.name());
+            }
+        }
+    }
+}

@@ -1,0 +1,104 @@
+package io.mirach.server.admin.health;
+
+import io.mirach.admin.access.SecurityView;
+import io.mirach.client.transport.NodeAddress;
+import io.mirach.model.trust.Role;
+import io.mirach.model.trust.Trust;
+import io.mirach.server.admin.leader.MetaLeader;
+import io.mirach.server.metadata.AuditLog;
+import io.mirach.server.metadata.MetaState;
+import io.mirach.tls.ChannelTls;
+import io.mirach.tls.Pem;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+
+/** What {@code mirach status} says of security. It leaves the health as it is, for scripts. */
+public final class SecurityReport {
+    private static final long SYSLOG_LATE_MS = 10_000;
+    private static final Duration SOON = Duration.ofDays(120);
+
+    private final MetaLeader leader;
+    private final boolean feedsSyslog;
+    private final Clock clock;
+
+    public SecurityReport(MetaLeader leader, boolean feedsSyslog, Clock clock) {
+        this.leader = leader;
+        this.feedsSyslog = feedsSyslog;
+        this.clock = clock;
+    }
+
+    public SecurityView view() {
+        MetaState state = leader.state();
+        if (state.security().isEmpty()) {
+            boolean loopback =
+                    leader.topology().nodes().values().stream()
+                            .allMatch(node -> NodeAddress.parse(node.httpAddress()).isLoopback());
+            return new SecurityView(
+                    SecurityView.State.OPEN,
+                    List.of(
+                            loopback
+                                    ? "every program of this machine may do everything"
+                                    : "whoever reaches a port may do everything; docs/upgrade.md says how to close the cluster"));
+        }
+        Trust trust = state.security().get().trust();
+        List<String> warnings = new ArrayList<>();
+        if (!trust.closed()) {
+            warnings.add(
+                    "whoever reaches a port may still do everything; next: mirach cluster close");
+        }
+        leader.topology().nodes().keySet().stream()
+                .sorted()
+                .filter(node -> trust.keyOf(Role.NODE, node).isEmpty())
+                .forEach(node -> warnings.add("node " + node + " has no key"));
+        state.security()
+                .get()
+                .certificates()
+                .forEach(
+                        (digest, issued) ->
+                                trust.ofKey(digest)
+                                        .filter(grant -> grant.role() == Role.CLIENT)
+                                        .filter(
+                                                grant ->
+                                                        !issued.authority()
+                                                                        .equals(
+                                                                                state.security()
+                                                                                        .get()
+                                                                                        .authority()
+                                                                                        .id())
+                                                                || issued.expiresAtMs()
+                                                                        < clock.instant()
+                                                                                .plus(SOON)
+                                                                                .toEpochMilli())
+                                        .ifPresent(
+                                                grant ->
+                                                        warnings.add(
+                                                                "client "
+                                                                        + grant.name()
+                                                                        + " will soon fail; next: mirach gateway client-cert "
+                                                                        + grant.name())));
+        Instant end = Pem.certificates(trust.authority()).get(0).getNotAfter().toInstant();
+        if (end.isBefore(clock.instant().plus(SOON))) {
+            warnings.add("the CA ends at " + end + "; next: mirach ca rotate");
+        }
+        AuditLog audit = state.audit();
+        if (feedsSyslog
+                && audit.after(audit.delivered())
+                        .limit(1)
+                        .anyMatch(
+                                first ->
+                                        clock.millis() - first.event().timeMs() > SYSLOG_LATE_MS)) {
+            warnings.add(
+                    "syslog is "
+                            + (audit.newest() - audit.delivered())
+                            + " records behind the audit log");
+        }
+        if (!ChannelTls.isNative()) {
+            warnings.add("BoringSSL does not load on the meta leader; the JDK's TLS is slower");
+        }
+        return new SecurityView(
+                trust.closed() ? SecurityView.State.CLOSED : SecurityView.State.SECURED, warnings);
+    }
+}

@@ -1,0 +1,160 @@
+package io.mirach.server.admin.health;
+
+import io.mirach.admin.ClusterView;
+import io.mirach.admin.NodeSummary;
+import io.mirach.admin.SpaceView;
+import io.mirach.admin.StatusView;
+import io.mirach.admin.UpgradeView;
+import io.mirach.model.ClusterImage;
+import io.mirach.model.Replica;
+import io.mirach.model.StorageNode;
+import io.mirach.model.Volume;
+import io.mirach.server.admin.http.Paging;
+import io.mirach.server.admin.leader.ClusterReports;
+import io.mirach.server.admin.leader.MetaLeader;
+import io.mirach.server.cluster.HeartbeatReply;
+import io.mirach.server.cluster.HeartbeatTimes;
+import io.mirach.server.cluster.NodeHeartbeat;
+import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.cluster.StoredBytesSurvey;
+import io.mirach.server.cluster.Upgrade;
+import java.time.Clock;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The admin API's part about the state of the whole cluster. Everything but {@link #cluster} is for
+ * the meta leader. Blocks. Thread-safe.
+ */
+public final class StatusAdmin {
+    private static final long HEARING_MS = 45_000;
+    private static final long POLL_MS = 100;
+
+    private final MetaLeader leader;
+    private final NodeObservations observations;
+    private final Upgrade upgrade;
+    private final SecurityReport security;
+    private final StoredBytesSurvey survey;
+    private final Supplier<Optional<HeartbeatReply>> lastAnswer;
+    private final Clock clock;
+
+    /**
+     * @param lastAnswer what the meta leader last said to this node
+     */
+    public StatusAdmin(
+            MetaLeader leader,
+            NodeObservations observations,
+            Upgrade upgrade,
+            SecurityReport security,
+            StoredBytesSurvey survey,
+            Supplier<Optional<HeartbeatReply>> lastAnswer,
+            Clock clock) {
+        this.leader = leader;
+        this.observations = observations;
+        this.upgrade = upgrade;
+        this.security = security;
+        this.survey = survey;
+        this.lastAnswer = lastAnswer;
+        this.clock = clock;
+    }
+
+    /** The cluster as this node knows it. */
+    public ClusterView cluster() {
+        ClusterImage image = leader.topology();
+        Map<String, Integer> replicas = image.replicasByNode();
+        Map<String, Long> seen = lastAnswer.get().map(HeartbeatReply::lastSeenMs).orElse(Map.of());
+        long downMs = HeartbeatTimes.downMs(image.nodes().size());
+        List<NodeSummary> nodes =
+                image.nodes().values().stream()
+                        .sorted(Comparator.comparing(StorageNode::name))
+                        .map(node -> summary(replicas, node, seen.get(node.name()), downMs))
+                        .toList();
+        return new ClusterView(
+                Optional.of(image.clusterId()),
+                true,
+                leader.name(image),
+                image.version(),
+                image.metaReplicas().replicas().stream().map(Replica::node).sorted().toList(),
+                nodes);
+    }
+
+    private NodeSummary summary(
+            Map<String, Integer> replicas,
+            StorageNode node,
+            @Nullable Long lastSeenMs,
+            long downMs) {
+        return ClusterReports.summary(
+                replicas,
+                node,
+                lastSeenMs != null && lastSeenMs <= downMs,
+                lastSeenMs == null ? OptionalLong.empty() : OptionalLong.of(lastSeenMs),
+                clock.millis());
+    }
+
+    public ClusterReports reports() {
+        return leader.reports(leader.readyImage());
+    }
+
+    /** As {@link #reports}, once the nodes have been heard by this leader. */
+    public ClusterReports observedReports() throws InterruptedException {
+        leader.awaitObserved();
+        return reports();
+    }
+
+    public StatusView status() throws InterruptedException {
+        leader.awaitObserved();
+        ClusterImage image = leader.readyImage();
+        return HealthReport.of(image, leader.reports(image), leader.name(image))
+                .with(upgrade.view())
+                .with(security.view());
+    }
+
+    /**
+     * Begins to raise the level. A new leader first hears the gateways, or sees their terms end.
+     */
+    public UpgradeView raiseLevel() throws InterruptedException {
+        leader.awaitObserved();
+        leader.awaitReady();
+        long begun = System.nanoTime();
+        long waitedMs = 0;
+        while (waitedMs < HEARING_MS && upgrade.awaitsNews(waitedMs)) {
+            observations.awaitNews(POLL_MS);
+            waitedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun);
+        }
+        MetaLeader.join(upgrade.begin(), MetaLeader.CHANGE_TIMEOUT_MS);
+        return upgrade.view();
+    }
+
+    public SpaceView space(Paging paging) throws InterruptedException {
+        leader.awaitObserved();
+        ClusterImage image = leader.readyImage();
+        List<NodeHeartbeat.DirUsage> dirs =
+                image.nodes().keySet().stream()
+                        .flatMap(node -> observations.of(node).stream())
+                        .flatMap(heartbeat -> heartbeat.dirs().stream())
+                        .toList();
+        List<Volume> page =
+                paging.of(
+                                paging.volumes(image)
+                                        .filter(volume -> volume.state() != Volume.State.DELETING),
+                                Paging.Cursor::of)
+                        .toList();
+        return SpaceLedger.of(
+                image,
+                page,
+                MetaLeader.join(
+                        survey.ask(
+                                image,
+                                image.placementGroups().keySet(),
+                                page.stream().map(Volume::id).collect(Collectors.toSet())),
+                        MetaLeader.SURVEY_TIMEOUT_MS),
+                dirs);
+    }
+}

@@ -1,0 +1,206 @@
+package io.mirach.server.admin.http;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import io.javalin.http.Context;
+import io.mirach.admin.Routes;
+import io.mirach.model.trust.Caller;
+import io.mirach.model.trust.Permission;
+import io.mirach.model.trust.Role;
+import io.mirach.model.trust.Sha256;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.Json;
+import io.mirach.protocol.MirachException;
+import io.mirach.tls.Authenticator;
+import io.mirach.tls.Credentials;
+import io.mirach.tls.Token;
+import java.io.IOException;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Says who sent a request to the HTTP API, and refuses those who lack a permission. Thread-safe.
+ */
+public final class ApiCallers {
+    /** The path that anybody may ask. */
+    public static final String HEALTH = "/healthz";
+
+    /** By which a node that passes a request on names its caller. Only nodes are believed. */
+    static final String HEADER = "Mirach-Caller";
+
+    private static final Logger LOG = LoggerFactory.getLogger(ApiCallers.class);
+    private static final int MAX_SKIPPED_BYTES = 64 << 10;
+    private static final String ATTRIBUTE = "mirach.caller";
+    private static final String CERTIFICATES = "jakarta.servlet.request.X509Certificate";
+    private static final Pattern BEARER = Pattern.compile("(?i)Bearer +(.*)");
+    private static final Duration LAG = Duration.ofSeconds(2);
+    // Strangers can make requests wait, for the trust or for their bodies.
+    private static final int MAX_STRANGERS = 16;
+
+    private final Authenticator authenticator;
+    private final String node;
+    private final Semaphore strangers = new Semaphore(MAX_STRANGERS);
+
+    public ApiCallers(Authenticator authenticator, String node) {
+        this.authenticator = authenticator;
+        this.node = node;
+    }
+
+    /** After {@link #identify}. */
+    public static Caller of(Context request) {
+        return request.attribute(ATTRIBUTE);
+    }
+
+    /**
+     * Before a refusal. A caller who is still sending would else find the connection closed, and
+     * not learn why. Nobody waits for a stranger.
+     */
+    public static void skipBody(Context request) {
+        Caller caller = of(request);
+        if (caller != null && caller.role() != Role.STRANGER) {
+            try {
+                request.req().getInputStream().readNBytes(MAX_SKIPPED_BYTES);
+            } catch (IOException gone) {
+                LOG.debug("the caller of {} has gone", request.path(), gone);
+            }
+        }
+    }
+
+    /** As the audit log names it. */
+    public static String action(Context request) {
+        return request.req().getMethod()
+                + " "
+                + request.path()
+                + (request.queryString() == null ? "" : "?" + request.queryString());
+    }
+
+    static String header(Caller caller) throws JsonProcessingException {
+        return Base64.getEncoder().encodeToString(Json.mapper().writeValueAsBytes(caller));
+    }
+
+    /** Before all else. A stranger does not even learn which routes there are. */
+    public void identify(Context request) throws IOException {
+        Object connection = ApiConnectors.transportOf(request);
+        Optional<String> localUser = ApiConnectors.localUser(connection);
+        Caller caller =
+                localUser.isPresent() ? Caller.local(localUser.get(), node) : remote(request);
+        if (caller.role() != Role.STRANGER) {
+            authenticator.strangers().known(connection);
+        }
+        if (caller.role() == Role.NODE && request.header(HEADER) != null) {
+            caller = passedOn(request);
+        }
+        request.attribute(ATTRIBUTE, caller);
+        if (request.path().equals(HEALTH)) {
+            return;
+        }
+        if (caller.role() == Role.ANYONE && request.header(LeaderForwarding.HOP_HEADER) == null) {
+            authenticator.calledAnonymously(caller.address());
+        }
+        if (!request.path().equals(Routes.JOIN) || !request.req().isSecure()) {
+            require(request, Permission.LOCATE);
+        }
+    }
+
+    private Caller remote(Context request) {
+        String address = request.req().getRemoteAddr().replace("[", "").replace("]", "");
+        Optional<String> bearer =
+                Optional.ofNullable(request.header("Authorization"))
+                        .map(BEARER::matcher)
+                        .filter(Matcher::matches)
+                        .map(found -> found.group(1));
+        if (bearer.isPresent() && authenticator.keyring().trust().isPresent()) {
+            if (!request.req().isSecure() && !ApiConnectors.isFromLoopback(request)) {
+                authenticator.refused(
+                        Caller.stranger(address), action(request), ErrorCode.UNAUTHENTICATED);
+                throw new MirachException(ErrorCode.UNAUTHENTICATED, "a token counts only over TLS")
+                        .withRemedy("revoke it, since others may have read it; then use https://");
+            }
+            return Token.parse(bearer.get())
+                    .map(
+                            token ->
+                                    onceKnown(
+                                            token.trustVersion(),
+                                            () -> authenticator.ofToken(token.digest(), address)))
+                    .orElse(Caller.stranger(address));
+        }
+        if (request.req().getAttribute(CERTIFICATES) instanceof X509Certificate[] chain
+                && chain.length > 0) {
+            return onceKnown(
+                    toldVersion(request),
+                    () -> authenticator.ofKey(Sha256.ofKey(chain[0].getPublicKey()), address));
+        }
+        return authenticator.anonymous(address);
+    }
+
+    /** The leader judges again: its trust may be newer. */
+    private Caller passedOn(Context request) throws IOException {
+        Caller told =
+                Json.mapper()
+                        .readValue(
+                                Base64.getDecoder().decode(request.header(HEADER)), Caller.class);
+        if (told.role().isUser()) {
+            return onceKnown(
+                    toldVersion(request),
+                    () -> authenticator.ofToken(told.digest(), told.address()));
+        }
+        if (told.role().isMachine()) {
+            return onceKnown(
+                    toldVersion(request), () -> authenticator.ofKey(told.digest(), told.address()));
+        }
+        return told.role() == Role.ANYONE ? authenticator.anonymous(told.address()) : told;
+    }
+
+    private static long toldVersion(Context request) {
+        return Optional.ofNullable(request.header(Credentials.TRUST_HEADER))
+                .filter(text -> text.matches("\\d{1,18}"))
+                .map(Long::valueOf)
+                .orElse(0L);
+    }
+
+    /** A credential that is newer than this node's trust is not wrong yet. */
+    private Caller onceKnown(long version, Supplier<Caller> judge) {
+        // In this order: the trust may come between the two.
+        boolean current = authenticator.keyring().trustVersion() >= version;
+        Caller caller = judge.get();
+        if (current || !caller.digest().isEmpty() || authenticator.keyring().folder().isEmpty()) {
+            return caller;
+        }
+        if (!amongStrangers(() -> authenticator.keyring().reaches(version, LAG).join())) {
+            throw new MirachException(
+                    ErrorCode.NOT_READY,
+                    "this node does not know this credential: it lags, or belongs to another cluster");
+        }
+        return judge.get();
+    }
+
+    /**
+     * Does what a stranger can make slow; few at a time, so that threads are left for the others.
+     */
+    public <T> T amongStrangers(Supplier<T> work) {
+        if (!strangers.tryAcquire()) {
+            throw new MirachException(
+                    ErrorCode.BACK_PRESSURED, "too many callers without a credential at once");
+        }
+        try {
+            return work.get();
+        } finally {
+            strangers.release();
+        }
+    }
+
+    public void require(Context request, Permission permission) {
+        authenticator.require(of(request), permission, action(request));
+    }
+
+    public void refused(Context request, ErrorCode code) {
+        authenticator.refused(of(request), action(request), code);
+    }
+}

@@ -1,0 +1,54 @@
+package io.mirach.server.admin.http;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.SerializationFeature;
+import io.javalin.http.Context;
+import io.mirach.model.trust.Sha256;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.Json;
+import io.mirach.protocol.MirachException;
+import io.mirach.server.metadata.CreateOnce;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * What makes a repeated creation the first one.
+ *
+ * @param request a digest of path and body, however the JSON was spelt
+ */
+public record IdempotencyKey(String key, String request) {
+    public static final String HEADER = "Idempotency-Key";
+
+    /**
+     * @param body as it was read from the request
+     */
+    public static Optional<IdempotencyKey> of(Context request, Object body) {
+        return Optional.ofNullable(request.header(HEADER))
+                .map(key -> new IdempotencyKey(key, digest(List.of(request.path(), body))))
+                .map(key -> ApiCallers.of(request).tenant().map(key::within).orElse(key));
+    }
+
+    /** Each project has keys of its own. */
+    private IdempotencyKey within(String project) {
+        return new IdempotencyKey(digest(List.of(project, key)), request);
+    }
+
+    public IdempotencyKey {
+        if (!CreateOnce.isKey(key)) {
+            throw new MirachException(
+                    ErrorCode.INVALID_ARGUMENT, HEADER + ": 1 to 255 printable ASCII characters");
+        }
+    }
+
+    private static String digest(Object request) {
+        try {
+            byte[] json =
+                    Json.mapper()
+                            .writer(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
+                            .writeValueAsBytes(request);
+            return Sha256.of(json);
+        } catch (JsonProcessingException e) {
+            throw new IllegalStateException("no digest of " + request, e);
+        }
+    }
+}

@@ -1,0 +1,311 @@
+package io.mirach.server.admin.leader;
+
+import io.mirach.admin.AdminClient;
+import io.mirach.client.transport.NodeConnections;
+import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
+import io.mirach.model.PlacementGroup;
+import io.mirach.model.PlacementGroupId;
+import io.mirach.model.StorageNode;
+import io.mirach.model.trust.Caller;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.FutureFailure;
+import io.mirach.protocol.HttpEndpoint;
+import io.mirach.protocol.MirachException;
+import io.mirach.server.cluster.AttachmentTerms;
+import io.mirach.server.cluster.ClusterMap;
+import io.mirach.server.cluster.MetaGroup;
+import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.maintenance.Scrubs;
+import io.mirach.server.metadata.MetaCommand;
+import io.mirach.server.metadata.MetaReply;
+import io.mirach.server.metadata.MetaState;
+import io.mirach.server.metadata.Receipt;
+import io.mirach.server.metadata.Security;
+import io.mirach.server.metadata.TrustCommand;
+import io.mirach.server.security.TrustService;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * The meta leader as the parts of the admin API use it: they read its map, log changes and wait for
+ * their effects. Blocks: called on the HTTP server's threads only. Thread-safe.
+ */
+public final class MetaLeader {
+    // Below what the CLI waits for a change, so that the reason reaches the user.
+    public static final long CHANGE_TIMEOUT_MS = 80_000;
+    private static final long SETTLE_TIMEOUT_MS = 60_000;
+    private static final long READY_TIMEOUT_MS = 5_000;
+    private static final long POLL_HEARTBEATS_MS = 100;
+    public static final long SURVEY_TIMEOUT_MS = 10_000;
+    private static final int MAP_TRIES = 5;
+
+    private final ClusterMap map;
+    private final MetaGroup meta;
+    private final NodeObservations observations;
+    private final AttachmentTerms terms;
+    private final Scrubs scrubs;
+    private final Clock clock;
+    private final NodeConnections connections;
+    private final Caller caller;
+    private final String action;
+    private final ProjectFilter filter;
+
+    public MetaLeader(
+            ClusterMap map,
+            MetaGroup meta,
+            NodeObservations observations,
+            AttachmentTerms terms,
+            Scrubs scrubs,
+            Clock clock,
+            NodeConnections connections) {
+        this.map = map;
+        this.meta = meta;
+        this.observations = observations;
+        this.terms = terms;
+        this.scrubs = scrubs;
+        this.clock = clock;
+        this.connections = connections;
+        this.caller = Caller.stranger("");
+        this.action = "";
+        this.filter = new ProjectFilter(Optional.empty());
+    }
+
+    private MetaLeader(MetaLeader same, Caller caller, String action) {
+        this.map = same.map;
+        this.meta = same.meta;
+        this.observations = same.observations;
+        this.terms = same.terms;
+        this.scrubs = same.scrubs;
+        this.clock = same.clock;
+        this.connections = same.connections;
+        this.caller = caller;
+        this.action = action;
+        this.filter = new ProjectFilter(caller.tenant());
+    }
+
+    /**
+     * For one request: its changes are in the caller's name, and a tenant's maps have only its
+     * project.
+     */
+    public MetaLeader as(Caller who, String request) {
+        return new MetaLeader(this, who, request);
+    }
+
+    public Caller caller() {
+        return caller;
+    }
+
+    public MetaState state() {
+        return meta.state();
+    }
+
+    /** The newest; fails with CONFLICT if the cluster has none. */
+    public Security security() {
+        awaitReady();
+        return meta.state()
+                .security()
+                .orElseThrow(
+                        () ->
+                                new MirachException(
+                                                ErrorCode.CONFLICT,
+                                                "the cluster is open, and has no keys or users")
+                                        .withRemedy("mirach cluster secure; see docs/upgrade.md"));
+    }
+
+    /** Returns the version of the trust, once this node judges callers by it. */
+    public long changeTrust(TrustCommand command) {
+        long version = change(command).id();
+        join(
+                connections
+                        .credentials()
+                        .keyring()
+                        .reaches(version, Duration.ofMillis(READY_TIMEOUT_MS)),
+                CHANGE_TIMEOUT_MS);
+        return version;
+    }
+
+    /** Asks nodes side by side; by their names. */
+    public Map<String, Optional<TrustService.Inspection>> inspect(
+            Collection<StorageNode> nodes, TrustService.Query query) {
+        Map<String, CompletableFuture<Optional<TrustService.Inspection>>> asked = new HashMap<>();
+        nodes.forEach(
+                node -> asked.put(node.name(), TrustService.inspect(connections, node, query)));
+        Map<String, Optional<TrustService.Inspection>> answers = new TreeMap<>();
+        asked.forEach((node, answer) -> answers.put(node, join(answer, CHANGE_TIMEOUT_MS)));
+        return answers;
+    }
+
+    /** A client of a node's API, with this node's key. */
+    public AdminClient clientOf(String httpAddress) {
+        return new AdminClient(List.of(HttpEndpoint.parse(httpAddress)), connections.credentials());
+    }
+
+    public boolean isThisNode() {
+        return meta.leads();
+    }
+
+    public Optional<String> name(ClusterImage image) {
+        return meta.leader().flatMap(image::nodeOfDataDir).map(StorageNode::name);
+    }
+
+    /** Nodes and groups as this node knows them, whether it leads or not. */
+    public ClusterImage topology() {
+        return map.topology();
+    }
+
+    /** The map with all changes that this leader has made. */
+    public ClusterImage image() {
+        return filter.of(map.image(), meta.state());
+    }
+
+    /** The same with the volumes of all projects. Nothing of it may reach a tenant. */
+    public ClusterImage wholeImage() {
+        return map.image();
+    }
+
+    /** The newest map, on the leader only. */
+    public ClusterImage readyImage() {
+        awaitReady();
+        return image();
+    }
+
+    public void awaitReady() {
+        join(meta.ready(), READY_TIMEOUT_MS);
+        if (map.image().version() == 0) {
+            throw new MirachException(
+                            ErrorCode.NOT_INITIALISED, "the cluster is still being formed")
+                    .withRemedy("repeat 'mirach cluster init' if it was interrupted");
+        }
+    }
+
+    /** A new leader has heard nobody yet; it would call every node down. */
+    public void awaitObserved() throws InterruptedException {
+        while (meta.leads() && !observations.complete(map.image())) {
+            observations.awaitNews(POLL_HEARTBEATS_MS);
+        }
+    }
+
+    public ClusterReports reports(ClusterImage image) {
+        return new ClusterReports(image, observations, terms, scrubs::progress, clock.millis());
+    }
+
+    public PlacementGroup requireGroup(int pg) {
+        if (pg == 0) {
+            throw new MirachException(
+                            ErrorCode.INVALID_ARGUMENT,
+                            "this is for placement groups; the meta group holds no blocks")
+                    .withRemedy("name a placement group of 'mirach pg ls', e.g. pg1");
+        }
+        return Optional.ofNullable(map.image().placementGroups().get(new PlacementGroupId(pg)))
+                .orElseThrow(
+                        () ->
+                                new MirachException(
+                                                ErrorCode.NO_SUCH_PLACEMENT_GROUP,
+                                                "there is no pg" + pg)
+                                        .withRemedy("mirach pg ls"));
+    }
+
+    /** Before a change of several steps, of which a later one would be refused. */
+    public void requireLevel(int level, String what) {
+        awaitReady();
+        meta.requireLevel(level, what);
+    }
+
+    /** If there is one, the map has what it names, or had it. */
+    public Optional<Receipt> receipt(String key) {
+        awaitReady();
+        Optional<Receipt> found = Optional.ofNullable(meta.state().receipts().get(key));
+        found.ifPresent(receipt -> settled(image -> image.version() >= receipt.mapVersion()));
+        return found;
+    }
+
+    public ClusterLevel level() {
+        return meta.state().level();
+    }
+
+    public MetaReply change(MetaCommand command) {
+        return join(order(command), CHANGE_TIMEOUT_MS).orThrow();
+    }
+
+    /** The same without waiting. */
+    public CompletableFuture<MetaReply> order(MetaCommand command) {
+        return meta.order(caller, action, command, clock.millis());
+    }
+
+    /** The same, also if another node leads by now. */
+    public MetaReply changeAnywhere(MetaCommand command) {
+        return join(
+                        meta.change(
+                                meta.audited(caller, action, command, clock.millis()),
+                                Duration.ofMillis(SETTLE_TIMEOUT_MS)),
+                        CHANGE_TIMEOUT_MS)
+                .orThrow();
+    }
+
+    /** The first map of which it holds, or the newest one after a while. */
+    public ClusterImage settled(Predicate<ClusterImage> holds) {
+        return settled(holds, SETTLE_TIMEOUT_MS);
+    }
+
+    public ClusterImage settled(Predicate<ClusterImage> holds, long timeoutMs) {
+        try {
+            return filter.of(join(map.await(holds, timeoutMs), CHANGE_TIMEOUT_MS), meta.state());
+        } catch (MirachException e) {
+            if (e.code() == ErrorCode.TIMEOUT) {
+                return image();
+            }
+            throw e;
+        }
+    }
+
+    /** Repeats a question to placement groups that looks at the map first, if that map was old. */
+    public static <T> T byNewestMap(Supplier<T> question) {
+        for (int tries = 1; ; tries++) {
+            try {
+                return question.get();
+            } catch (MirachException e) {
+                // A snapshot was taken, or a slot moved, since the map that was looked at.
+                boolean mapWasOld =
+                        e.code() == ErrorCode.STALE_LAYER
+                                || e.code() == ErrorCode.UNKNOWN_LAYER
+                                || e.code() == ErrorCode.WRONG_PG;
+                if (!mapWasOld || tries == MAP_TRIES) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    public static <T> T join(CompletableFuture<T> future, long timeoutMs) {
+        try {
+            return future.get(timeoutMs, TimeUnit.MILLISECONDS);
+        } catch (TimeoutException e) {
+            throw new MirachException(
+                    ErrorCode.UNKNOWN_OUTCOME,
+                    "no outcome within " + timeoutMs / 1000 + " s; it may yet take effect",
+                    e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new MirachException(ErrorCode.SHUTTING_DOWN, "this node is stopping", e);
+        } catch (ExecutionException e) {
+            Throwable cause = FutureFailure.cause(e);
+            if (cause instanceof MirachException known) {
+                throw known;
+            }
+            throw new IllegalStateException(cause);
+        }
+    }
+}

@@ -1,0 +1,447 @@
+package io.mirach.server.admin.node;
+
+import static java.util.Objects.requireNonNull;
+
+import io.mirach.admin.ErrorView;
+import io.mirach.admin.RecoverRequest;
+import io.mirach.admin.RecoveryView;
+import io.mirach.model.ClusterImage;
+import io.mirach.model.GroupRecovery;
+import io.mirach.model.PlacementGroup;
+import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Replica;
+import io.mirach.model.StorageNode;
+import io.mirach.model.Volume;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import io.mirach.raft.ReplicaStatus;
+import io.mirach.server.admin.leader.MetaLeader;
+import io.mirach.server.cluster.NodeHeartbeat;
+import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.metadata.GroupCommand;
+import java.time.Clock;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Lets a placement group that lost its majority for good go on from one replica, with possible
+ * loss; for the meta leader. Blocks: called on the HTTP server's threads only. Thread-safe.
+ */
+public final class RecoveryAdmin {
+    private static final Logger LOG = LoggerFactory.getLogger(RecoveryAdmin.class);
+    private static final long UNKNOWN = -1;
+
+    private final MetaLeader leader;
+    private final NodeObservations seen;
+    private final Clock clock;
+    private final Supplier<UUID> ids;
+
+    public RecoveryAdmin(
+            MetaLeader leader, NodeObservations seen, Clock clock, Supplier<UUID> ids) {
+        this.leader = leader;
+        this.seen = seen;
+        this.clock = clock;
+        this.ids = ids;
+    }
+
+    /** A replica of the group, and the last that was heard of it. */
+    private record Left(Replica replica, Optional<NodeHeartbeat.ReplicaReport> report, boolean up) {
+        boolean isUsable() {
+            return up
+                    && report.filter(r -> r.status().role() != ReplicaStatus.Role.LOST)
+                            .filter(r -> r.damage().beyondRepair().isEmpty())
+                            .filter(r -> r.status().applied().index() >= 0)
+                            .isPresent();
+        }
+
+        /** Whether its vote counts. */
+        boolean votes() {
+            return up
+                    && report.filter(r -> r.status().role() != ReplicaStatus.Role.LOST).isPresent();
+        }
+
+        long applied() {
+            return report.map(r -> r.status().applied().index()).orElse(UNKNOWN);
+        }
+
+        long newest() {
+            return report.map(NodeHeartbeat.ReplicaReport::status)
+                    .map(
+                            status ->
+                                    Stream.concat(
+                                                    Stream.of(
+                                                            status.applied().index(),
+                                                            status.commitIndex()),
+                                                    status.followers().stream()
+                                                            .map(
+                                                                    ReplicaStatus.Follower
+                                                                            ::matchIndex))
+                                            .max(Comparator.naturalOrder())
+                                            .orElse(UNKNOWN))
+                    .orElse(UNKNOWN);
+        }
+    }
+
+    /**
+     * @param empty whether the group is to begin anew with nothing
+     */
+    public RecoveryView look(int pg, Optional<String> from, boolean empty)
+            throws InterruptedException {
+        if (empty && from.isPresent()) {
+            throw new MirachException(
+                            ErrorCode.INVALID_ARGUMENT,
+                            "a group that begins anew, empty, goes on from no replica")
+                    .withRemedy("mirach pg recover pg" + pg + " --dry-run");
+        }
+        leader.awaitObserved();
+        ClusterImage image = leader.readyImage();
+        RecoveryView view = view(image, leader.requireGroup(pg), from);
+        return empty ? emptied(image, leader.requireGroup(pg), view) : view;
+    }
+
+    /** The same, if nothing is left to go on from. */
+    private RecoveryView emptied(ClusterImage image, PlacementGroup group, RecoveryView view) {
+        Optional<Replica> place = FreshStart.place(image, group, seen, clock.millis());
+        Optional<RecoveryView.Refusal> refusal;
+        if (view.survivor().isPresent()) {
+            refusal =
+                    view.refusal()
+                            .or(
+                                    () ->
+                                            refuse(
+                                                    ErrorCode.CONFLICT,
+                                                    group.id()
+                                                            + " need not begin empty: the replica on"
+                                                            + " node '"
+                                                            + view.survivor().get()
+                                                            + "' can be used",
+                                                    "mirach pg recover "
+                                                            + group.id()
+                                                            + " --dry-run"));
+        } else if (view.refusal()
+                .filter(why -> !why.code().equals(ErrorCode.NOT_ENOUGH_NODES.name()))
+                .isPresent()) {
+            refusal = view.refusal();
+        } else if (FreshStart.isUnderWay(group) && place.equals(survivorOf(group))) {
+            refusal =
+                    refuse(
+                            ErrorCode.CONFLICT,
+                            group.id() + " is about to begin anew there already",
+                            "mirach pg ls --watch");
+        } else {
+            refusal =
+                    place.isPresent()
+                            ? Optional.empty()
+                            : refuse(
+                                    ErrorCode.NOT_ENOUGH_NODES,
+                                    "no node is there that could take " + group.id(),
+                                    "mirach node ls");
+        }
+        return new RecoveryView(
+                view.pg(),
+                view.underWay(),
+                refusal,
+                place.map(Replica::node),
+                view.replicas(),
+                view.newestIndex(),
+                Math.max(0, view.newestIndex()),
+                view.volumes());
+    }
+
+    private static Optional<Replica> survivorOf(PlacementGroup group) {
+        return group.recovery().map(GroupRecovery::survivor);
+    }
+
+    /** Returns once the survivor has taken over, or after a while. */
+    public RecoveryView recover(int pg, RecoverRequest request) throws InterruptedException {
+        if (!request.acceptDataLoss()) {
+            throw new MirachException(
+                            ErrorCode.INVALID_ARGUMENT,
+                            "what only the lost replicas had is lost by this: say that you accept"
+                                    + " it")
+                    .withRemedy("mirach pg recover pg" + pg + " --accept-data-loss");
+        }
+        RecoveryView before = look(pg, request.from(), request.empty());
+        if (before.refusal().isPresent()) {
+            RecoveryView.Refusal refusal = before.refusal().get();
+            throw new ErrorView(refusal.code(), refusal.detail(), refusal.remedy()).toException();
+        }
+        if (request.empty()) {
+            Replica place =
+                    FreshStart.place(
+                                    leader.readyImage(),
+                                    leader.requireGroup(pg),
+                                    seen,
+                                    clock.millis())
+                            .orElseThrow();
+            FreshStart.claims(leader.requireGroup(pg), place).forEach(leader::change);
+            return recover(pg, before, place, FreshStart.APPLIED_NOTHING);
+        }
+        Left survivor =
+                left(leader.readyImage(), leader.requireGroup(pg)).stream()
+                        .filter(l -> l.replica().node().equals(before.survivor().orElseThrow()))
+                        .filter(Left::isUsable)
+                        .max(Comparator.comparingLong(Left::applied))
+                        .orElseThrow();
+        return recover(pg, before, survivor.replica(), survivor.applied());
+    }
+
+    private RecoveryView recover(int pg, RecoveryView before, Replica survivor, long applied) {
+        PlacementGroup group = leader.requireGroup(pg);
+        if (group.state() == PlacementGroup.State.CREATING) {
+            // Some of its nodes will never create it. Only what was created can be recovered, in
+            // all releases: they must make the same of the log.
+            leader.change(new GroupCommand.ActivateGroup(group.id()));
+        }
+        UUID raftGroupId = ids.get();
+        leader.change(
+                new GroupCommand.RecoverGroup(
+                        group.id(),
+                        group.raftGroupId(),
+                        group.replicaSet().version(),
+                        survivor,
+                        raftGroupId,
+                        clock.millis(),
+                        applied,
+                        before.newestIndex()));
+        LOG.warn(
+                "{} is recovered with possible loss by an administrator's order, as Raft group {}"
+                        + " instead of {}: {}",
+                group.id(),
+                raftGroupId,
+                group.raftGroupId(),
+                before);
+        ClusterImage image =
+                leader.settled(
+                        current ->
+                                Optional.ofNullable(current.placementGroups().get(group.id()))
+                                        .filter(g -> g.raftGroupId().equals(raftGroupId))
+                                        .filter(g -> g.state() == PlacementGroup.State.RECOVERING)
+                                        .isEmpty());
+        boolean underWay =
+                requireNonNull(image.placementGroups().get(group.id())).state()
+                        == PlacementGroup.State.RECOVERING;
+        return new RecoveryView(
+                pg,
+                underWay,
+                Optional.empty(),
+                before.survivor(),
+                before.replicas(),
+                before.newestIndex(),
+                before.missingEntries(),
+                before.volumes());
+    }
+
+    public void discard(int pg) {
+        leader.readyImage();
+        PlacementGroup group = leader.requireGroup(pg);
+        if (group.recovery().isEmpty()) {
+            throw new MirachException(
+                            ErrorCode.CONFLICT, "pg" + pg + " was never recovered with loss")
+                    .withRemedy("mirach pg ls");
+        }
+        leader.change(new GroupCommand.DiscardReplaced(group.id(), group.raftGroupId()));
+        LOG.warn(
+                "What {} was before its recovery is deleted by an administrator's order",
+                group.id());
+    }
+
+    private List<Left> left(ClusterImage image, PlacementGroup group) {
+        UUID raftGroup = group.holdingRaftGroup();
+        return group.replicaSet().holders().stream()
+                .map(
+                        replica -> {
+                            // A node that came back with other data dirs is not the one it was.
+                            boolean up =
+                                    image.nodeOfDataDir(replica.dataDir()).isPresent()
+                                            && seen.isUp(replica.node());
+                            Optional<NodeHeartbeat.ReplicaReport> report =
+                                    seen.of(replica.node()).stream()
+                                            .flatMap(beat -> beat.replicas().stream())
+                                            .filter(r -> r.dataDir().equals(replica.dataDir()))
+                                            .filter(r -> r.status().groupId().equals(raftGroup))
+                                            .findFirst();
+                            return new Left(replica, report, up);
+                        })
+                .toList();
+    }
+
+    private RecoveryView view(ClusterImage image, PlacementGroup group, Optional<String> from) {
+        List<Left> left = left(image, group);
+        Optional<Left> survivor =
+                left.stream()
+                        .filter(Left::isUsable)
+                        .filter(
+                                l ->
+                                        from.filter(node -> !node.equals(l.replica().node()))
+                                                .isEmpty())
+                        .max(Comparator.comparingLong(Left::applied));
+        long newest = left.stream().mapToLong(Left::newest).max().orElse(UNKNOWN);
+        return new RecoveryView(
+                group.id().value(),
+                group.state() == PlacementGroup.State.RECOVERING,
+                refusal(image, group, left, survivor, from),
+                survivor.map(l -> l.replica().node()),
+                left.stream().map(this::replica).toList(),
+                newest,
+                survivor.map(l -> Math.max(0, newest - l.applied())).orElse(0L),
+                volumes(image, group.id()));
+    }
+
+    private static List<String> volumes(ClusterImage image, PlacementGroupId id) {
+        return image.volumes().values().stream()
+                .filter(volume -> volume.slots().contains(id))
+                .map(Volume::name)
+                .sorted()
+                .toList();
+    }
+
+    private RecoveryView.ReplicaLeft replica(Left left) {
+        Optional<NodeHeartbeat.ReplicaReport> report = left.report();
+        String state;
+        if (!left.up()) {
+            OptionalLong seenMs = seen.lastSeenMs(left.replica().node());
+            state =
+                    seen.isUp(left.replica().node())
+                            ? "its data dir is gone"
+                            : "not heard for "
+                                    + (seenMs.isPresent()
+                                            ? seenMs.getAsLong() / 1000 + " s"
+                                            : "at least " + seen.gatheringMs() / 1000 + " s");
+        } else if (report.isEmpty()) {
+            state = "its node does not have it";
+        } else {
+            state =
+                    report.get()
+                            .lostBecause()
+                            .map(why -> "lost: " + why)
+                            .or(() -> report.get().damage().beyondRepair())
+                            .orElseGet(
+                                    () ->
+                                            report.get()
+                                                    .status()
+                                                    .role()
+                                                    .name()
+                                                    .toLowerCase(Locale.ROOT));
+        }
+        return new RecoveryView.ReplicaLeft(
+                left.replica().node(),
+                left.replica().dataDir(),
+                left.isUsable(),
+                state,
+                left.applied());
+    }
+
+    private Optional<RecoveryView.Refusal> refusal(
+            ClusterImage image,
+            PlacementGroup group,
+            List<Left> left,
+            Optional<Left> survivor,
+            Optional<String> from) {
+        String name = "pg" + group.id().value();
+        boolean creating = group.state() == PlacementGroup.State.CREATING;
+        if (creating && left.stream().allMatch(Left::up)) {
+            return refuse(ErrorCode.CONFLICT, name + " is being created", "mirach pg ls");
+        }
+        if (creating || group.state() == PlacementGroup.State.ACTIVE) {
+            Set<UUID> voters = voters(group, left);
+            long present =
+                    voters.stream().filter(voter -> isPresent(image, group, voter, left)).count();
+            if (2 * present > voters.size()) {
+                return refuse(
+                        ErrorCode.CONFLICT,
+                        name
+                                + " has a majority: "
+                                + present
+                                + " of "
+                                + voters.size()
+                                + " replicas that vote are there, so nothing needs to be lost",
+                        "mirach pg ls; mirach status");
+            }
+        }
+        if (from.isPresent()
+                && left.stream().noneMatch(l -> l.replica().node().equals(from.get()))) {
+            return refuse(
+                    ErrorCode.NO_SUCH_NODE,
+                    "node '" + from.get() + "' has no replica of " + name,
+                    "mirach pg recover " + name + " --dry-run");
+        }
+        if (survivor.isEmpty()) {
+            return refuse(
+                    ErrorCode.NOT_ENOUGH_NODES,
+                    (from.isPresent()
+                                    ? "the replica of " + name + " on node '" + from.get() + "'"
+                                    : "no replica of " + name)
+                            + (from.isPresent() ? " cannot be used" : " can be used")
+                            + ": "
+                            + String.join(
+                                    "; ",
+                                    left.stream()
+                                            .map(this::replica)
+                                            .map(r -> r.node() + ": " + r.state())
+                                            .toList()),
+                    from.isPresent()
+                            ? "see which replica can be used: mirach pg recover "
+                                    + name
+                                    + " --dry-run"
+                            : "bring a node with a replica back, or restore its disk; if all are gone for"
+                                    + " good: mirach pg recover "
+                                    + name
+                                    + " --empty --dry-run");
+        }
+        Optional<GroupRecovery> underWay =
+                group.recovery().filter(r -> group.state() == PlacementGroup.State.RECOVERING);
+        if (underWay.filter(r -> r.survivor().equals(survivor.get().replica())).isPresent()) {
+            return refuse(
+                    ErrorCode.CONFLICT,
+                    name + " is being recovered from that replica already",
+                    "mirach pg ls --watch");
+        }
+        return Optional.empty();
+    }
+
+    private static Optional<RecoveryView.Refusal> refuse(
+            ErrorCode code, String detail, String remedy) {
+        return Optional.of(new RecoveryView.Refusal(code.name(), detail, remedy));
+    }
+
+    /** As the replica with the newest configuration says; else those of the map. */
+    private static Set<UUID> voters(PlacementGroup group, List<Left> left) {
+        return left.stream()
+                .flatMap(l -> l.report().stream())
+                .map(NodeHeartbeat.ReplicaReport::status)
+                .filter(status -> !status.members().voters().isEmpty())
+                .max(Comparator.comparingLong(ReplicaStatus::configurationIndex))
+                .map(status -> status.members().voters())
+                .orElseGet(
+                        () -> {
+                            Set<UUID> dirs = new HashSet<>();
+                            group.replicaSet().replicas().forEach(r -> dirs.add(r.dataDir()));
+                            return dirs;
+                        });
+    }
+
+    /** Also one that the map does not know as a member. */
+    private boolean isPresent(
+            ClusterImage image, PlacementGroup group, UUID voter, List<Left> left) {
+        Optional<Left> known =
+                left.stream().filter(l -> l.replica().dataDir().equals(voter)).findFirst();
+        if (known.isPresent()) {
+            return known.get().votes();
+        }
+        Optional<StorageNode> node = image.nodeOfDataDir(voter);
+        return node.flatMap(n -> seen.replica(new Replica(n.name(), voter), group.raftGroupId()))
+                .filter(status -> status.role() != ReplicaStatus.Role.LOST)
+                .isPresent();
+    }
+}

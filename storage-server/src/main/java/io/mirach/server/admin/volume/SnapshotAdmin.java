@@ -1,0 +1,401 @@
+package io.mirach.server.admin.volume;
+
+import io.mirach.admin.ChangesView;
+import io.mirach.admin.CreateSnapshotRequest;
+import io.mirach.admin.CreateSnapshotSetRequest;
+import io.mirach.admin.ProtectSnapshotRequest;
+import io.mirach.admin.RecordDigestRequest;
+import io.mirach.admin.RollbackRequest;
+import io.mirach.admin.SnapshotView;
+import io.mirach.admin.VolumeView;
+import io.mirach.model.Block;
+import io.mirach.model.BlockRange;
+import io.mirach.model.ClusterImage;
+import io.mirach.model.Protection;
+import io.mirach.model.Snapshot;
+import io.mirach.model.SnapshotName;
+import io.mirach.model.Volume;
+import io.mirach.model.VolumeId;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import io.mirach.protocol.data.BlockStatusReply;
+import io.mirach.server.admin.http.IdempotencyKey;
+import io.mirach.server.admin.http.IfMatch;
+import io.mirach.server.admin.http.Paging;
+import io.mirach.server.admin.leader.MetaLeader;
+import io.mirach.server.cluster.BlockQueries;
+import io.mirach.server.cluster.ClusterService;
+import io.mirach.server.metadata.SnapshotCommand;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** The admin API's part about snapshots, on the meta leader. Blocks. Thread-safe. */
+public final class SnapshotAdmin {
+    /** So that a slip of the pen does not fill the disks for a century. */
+    private static final Duration MAX_LOCK = Duration.ofDays(3660);
+
+    private static final int MAX_RANGES = 16 << 10;
+    private static final long CHANGES_TIMEOUT_MS = 20_000;
+
+    // A placement group that answers at all seals within less.
+    private static final long LATE_AFTER_MS = 2_000;
+
+    private final MetaLeader leader;
+    private final Creations creations;
+    private final BlockQueries blockQueries;
+    private final Clock clock;
+
+    public SnapshotAdmin(
+            MetaLeader leader, Creations creations, BlockQueries blockQueries, Clock clock) {
+        this.leader = leader;
+        this.creations = creations;
+        this.blockQueries = blockQueries;
+        this.clock = clock;
+    }
+
+    public Stream<SnapshotView> all(Paging paging) {
+        ClusterImage image = leader.readyImage();
+        return page(
+                paging,
+                paging.volumes(image)
+                        .filter(Volume::exists)
+                        .flatMap(volume -> views(image, volume)));
+    }
+
+    public List<SnapshotView> of(NamedVolume named, Paging paging) {
+        ClusterImage image = leader.readyImage();
+        return page(paging, views(image, named.in(image))).toList();
+    }
+
+    private static Stream<SnapshotView> page(Paging paging, Stream<SnapshotView> all) {
+        return paging.of(all, view -> new Paging.Cursor(view.volume(), view.id()));
+    }
+
+    public SnapshotView one(SnapshotName name, IfMatch guard) {
+        ClusterImage image = leader.readyImage();
+        Volume volume = ClusterService.requireVolume(image, name.volume());
+        return view(image, volume, require(volume, name, guard));
+    }
+
+    /** What changed since a snapshot, from an offset on, as much as fits one answer. */
+    public ChangesView changes(
+            SnapshotName from, IfMatch guard, Optional<String> to, long offsetBytes) {
+        return MetaLeader.byNewestMap(() -> changesByMap(from, guard, to, offsetBytes));
+    }
+
+    private ChangesView changesByMap(
+            SnapshotName from, IfMatch guard, Optional<String> to, long offsetBytes) {
+        Volume volume = ClusterService.requireVolume(leader.readyImage(), from.volume());
+        Snapshot base = requireReady(volume, from, guard);
+        Optional<Snapshot> version =
+                to.map(
+                        name ->
+                                requireReady(
+                                        volume,
+                                        new SnapshotName(from.volume(), name),
+                                        IfMatch.ANY));
+        long sizeBytes = version.map(Snapshot::sizeBytes).orElse(volume.sizeBytes());
+        if (offsetBytes < 0 || offsetBytes >= sizeBytes) {
+            throw new MirachException(
+                    ErrorCode.OUT_OF_RANGE, "offset " + offsetBytes + " of " + sizeBytes);
+        }
+        long firstBlock = offsetBytes / Block.BYTES;
+        BlockRange range = new BlockRange(firstBlock, sizeBytes / Block.BYTES - firstBlock);
+        BlockStatusReply found =
+                MetaLeader.join(
+                        blockQueries.changes(volume, base, version, range, MAX_RANGES),
+                        CHANGES_TIMEOUT_MS);
+        List<ChangesView.Range> ranges =
+                found.allocated().stream()
+                        .map(
+                                run ->
+                                        new ChangesView.Range(
+                                                run.firstBlock() * Block.BYTES,
+                                                run.blockCount() * Block.BYTES))
+                        .toList();
+        return new ChangesView(
+                volume.name(),
+                base.name(),
+                to,
+                sizeBytes,
+                found.coveredEndBlock() * Block.BYTES,
+                ranges.stream().mapToLong(ChangesView.Range::lengthBytes).sum(),
+                ranges);
+    }
+
+    private static Snapshot requireReady(Volume volume, SnapshotName name, IfMatch guard) {
+        Snapshot snapshot = require(volume, name, guard);
+        if (snapshot.state() != Snapshot.State.READY) {
+            throw new MirachException(
+                    ErrorCode.SNAPSHOT_NOT_READY, "snapshot '" + name + "' is still being taken");
+        }
+        return snapshot;
+    }
+
+    private static Snapshot require(Volume volume, SnapshotName name, IfMatch guard) {
+        Snapshot snapshot = require(volume, name);
+        guard.require("snapshot " + name, snapshot.id());
+        return snapshot;
+    }
+
+    /** The snapshot of that name; NO_SUCH_SNAPSHOT if the volume has none. */
+    static Snapshot require(Volume volume, SnapshotName name) {
+        return volume.snapshotNamed(name.name())
+                .orElseThrow(
+                        () ->
+                                new MirachException(
+                                                ErrorCode.NO_SUCH_SNAPSHOT,
+                                                "there is no snapshot '" + name + "'")
+                                        .withRemedy("mirach snapshot ls " + name.volume()));
+    }
+
+    private static Stream<SnapshotView> views(ClusterImage image, Volume volume) {
+        return volume.snapshots().stream()
+                .filter(Snapshot::visible)
+                .map(snapshot -> view(image, volume, snapshot));
+    }
+
+    private static SnapshotView view(ClusterImage image, Volume volume, Snapshot snapshot) {
+        return new SnapshotView(
+                volume.name(),
+                snapshot.name(),
+                snapshot.id(),
+                snapshot.sizeBytes(),
+                snapshot.state(),
+                snapshot.createdAtMs(),
+                snapshot.protection(),
+                image.clonesOf(volume.id())
+                        .filter(clone -> clone.origin().orElseThrow().snapshot() == snapshot.id())
+                        .filter(clone -> clone.state() != Volume.State.DELETING)
+                        .map(Volume::name)
+                        .sorted()
+                        .toList(),
+                snapshot.scheduled(),
+                snapshot.digest(),
+                snapshot.set());
+    }
+
+    public SnapshotView recordDigest(
+            SnapshotName name, IfMatch guard, RecordDigestRequest request) {
+        ClusterImage image = leader.readyImage();
+        Volume volume = ClusterService.requireVolume(image, name.volume());
+        Snapshot snapshot = requireReady(volume, name, guard);
+        leader.change(
+                new SnapshotCommand.RecordDigest(volume.id(), snapshot.id(), request.digest()));
+        return view(image, volume, snapshot.withDigest(request.digest()));
+    }
+
+    /** Returns once it can be read; if that takes long, the answer says SEALING. */
+    public SnapshotView create(
+            NamedVolume named, CreateSnapshotRequest request, Optional<IdempotencyKey> key) {
+        String volumeName = named.name();
+        VolumeId id = named.in(leader.readyImage()).id();
+        long snapshot =
+                creations.once(
+                        key,
+                        log ->
+                                log.apply(
+                                                new SnapshotCommand.CreateSnapshot(
+                                                        id, request.name(), clock.millis()))
+                                        .id());
+        ClusterImage image = leader.settled(current -> !isBeingTaken(current, id, snapshot));
+        Volume volume =
+                Optional.ofNullable(image.volumes().get(id))
+                        .filter(Volume::exists)
+                        .orElseThrow(
+                                () ->
+                                        new MirachException(
+                                                ErrorCode.NO_SUCH_VOLUME,
+                                                "volume "
+                                                        + volumeName
+                                                        + " was deleted while its snapshot was"
+                                                        + " being taken"));
+        return volume.snapshot(snapshot)
+                .filter(Snapshot::visible)
+                .map(s -> view(image, volume, s))
+                .orElseThrow(
+                        () ->
+                                new MirachException(
+                                                ErrorCode.SNAPSHOT_ABORTED,
+                                                "not all placement groups of volume "
+                                                        + volumeName
+                                                        + " answered in time: there is no snapshot"
+                                                        + " '"
+                                                        + request.name()
+                                                        + "'")
+                                        .withRemedy(
+                                                "see 'mirach status', and repeat the command when"
+                                                        + " all placement groups are healthy"));
+    }
+
+    /**
+     * Of several volumes at one instant. Returns once they can be read; if that takes long, the
+     * answers say SEALING.
+     */
+    public List<SnapshotView> createSet(
+            CreateSnapshotSetRequest request, Optional<IdempotencyKey> key) {
+        ClusterImage before = leader.readyImage();
+        List<SnapshotCommand.NewSnapshot> wanted =
+                request.names().stream()
+                        .map(
+                                name ->
+                                        new SnapshotCommand.NewSnapshot(
+                                                ClusterService.requireVolume(before, name.volume())
+                                                        .id(),
+                                                name.name()))
+                        .toList();
+        long set =
+                creations.once(
+                        key,
+                        log ->
+                                log.apply(
+                                                new SnapshotCommand.CreateSnapshotSet(
+                                                        wanted, clock.millis()))
+                                        .id());
+        ClusterImage image =
+                leader.settled(current -> current.volumesOfSetBeingTaken(set).isEmpty());
+        List<SnapshotView> taken = new ArrayList<>();
+        for (SnapshotCommand.NewSnapshot one : wanted) {
+            Optional.ofNullable(image.volumes().get(one.volume()))
+                    .ifPresent(
+                            volume ->
+                                    ofSet(volume, set)
+                                            .filter(Snapshot::visible)
+                                            .map(snapshot -> view(image, volume, snapshot))
+                                            .forEach(taken::add));
+        }
+        if (taken.isEmpty()) {
+            throw setAborted(request, late(set));
+        }
+        return taken;
+    }
+
+    private static Stream<Snapshot> ofSet(Volume volume, long set) {
+        return volume.snapshots().stream().filter(s -> s.set().filter(id -> id == set).isPresent());
+    }
+
+    /** The volumes that are still not sealed when others have long been. */
+    private List<String> late(long set) {
+        return unsealed(
+                        leader.settled(
+                                current -> unsealed(current, set).findAny().isEmpty(),
+                                LATE_AFTER_MS),
+                        set)
+                .map(Volume::name)
+                .sorted()
+                .toList();
+    }
+
+    private static Stream<Volume> unsealed(ClusterImage image, long set) {
+        return image.volumes()
+                .beingSealed()
+                .filter(
+                        volume ->
+                                ofSet(volume, set)
+                                        .anyMatch(
+                                                s ->
+                                                        volume.sealing()
+                                                                .filter(x -> x.snapshot() == s.id())
+                                                                .isPresent()));
+    }
+
+    private static MirachException setAborted(CreateSnapshotSetRequest request, List<String> late) {
+        return new MirachException(
+                        ErrorCode.SNAPSHOT_ABORTED,
+                        "not all placement groups"
+                                + (late.isEmpty()
+                                        ? ""
+                                        : " of volume " + String.join(" and volume ", late))
+                                + " answered in time: there is none of the snapshots "
+                                + String.join(", ", request.snapshots()))
+                .withRemedy(
+                        "see 'mirach status', and repeat the command when all placement groups are"
+                                + " healthy");
+    }
+
+    /** Its name is free once this returns; the space comes back by and by. */
+    public void delete(SnapshotName name, IfMatch guard, boolean deferred) {
+        Volume volume = ClusterService.requireVolume(leader.readyImage(), name.volume());
+        long id = require(volume, name, guard).id();
+        leader.change(
+                deferred
+                        ? new SnapshotCommand.DeleteSnapshotDeferred(
+                                volume.id(), id, clock.millis())
+                        : new SnapshotCommand.DeleteSnapshot(volume.id(), id, clock.millis()));
+    }
+
+    public SnapshotView protect(SnapshotName name, IfMatch guard, ProtectSnapshotRequest request) {
+        Volume volume = ClusterService.requireVolume(leader.readyImage(), name.volume());
+        Snapshot snapshot = require(volume, name, guard);
+        long now = clock.millis();
+        leader.change(
+                new SnapshotCommand.ProtectSnapshot(
+                        volume.id(), snapshot.id(), wanted(snapshot, request, now), now));
+        return one(name, guard);
+    }
+
+    private static Protection wanted(
+            Snapshot snapshot, ProtectSnapshotRequest request, long nowMs) {
+        if (!request.on()) {
+            return Protection.NONE;
+        }
+        Protection before = snapshot.protection();
+        Optional<Long> untilMs =
+                request.untilMs().or(() -> request.forMs().map(ms -> saturated(nowMs, ms)));
+        if (untilMs.isEmpty()) {
+            return new Protection(true, before.isLocked(nowMs) ? before.lockedUntilMs() : 0);
+        }
+        if (untilMs.get() <= nowMs) {
+            throw new MirachException(
+                            ErrorCode.INVALID_ARGUMENT,
+                            "that moment has passed: it is " + Instant.ofEpochMilli(nowMs))
+                    .withRemedy("name a later one");
+        }
+        if (untilMs.get() > nowMs + MAX_LOCK.toMillis()) {
+            throw new MirachException(
+                            ErrorCode.INVALID_ARGUMENT,
+                            "a lock is for at most " + MAX_LOCK.toDays() + " days")
+                    .withRemedy("lock it for less, and again later; or protect it without a date");
+        }
+        return new Protection(before.untilTakenAway(), untilMs.get());
+    }
+
+    private static long saturated(long nowMs, long ms) {
+        return ms > Long.MAX_VALUE - nowMs ? Long.MAX_VALUE : nowMs + ms;
+    }
+
+    /** Returns once the placement groups have followed; if that takes long, they will. */
+    public VolumeView rollBack(SnapshotName name, IfMatch guard, RollbackRequest request) {
+        Volume volume = ClusterService.requireVolume(leader.readyImage(), name.volume());
+        long before =
+                leader.change(
+                                new SnapshotCommand.RollBack(
+                                        volume.id(),
+                                        require(volume, name, guard).id(),
+                                        request.keepAs(),
+                                        clock.millis()))
+                        .id();
+        ClusterImage image =
+                leader.settled(
+                        current ->
+                                Optional.ofNullable(current.volumes().get(volume.id()))
+                                        .flatMap(Volume::sealing)
+                                        .filter(sealing -> sealing.snapshot() == before)
+                                        .isEmpty());
+        return leader.reports(image)
+                .volume(ClusterService.requireVolume(image, name.volume()), Map.of());
+    }
+
+    private static boolean isBeingTaken(ClusterImage image, VolumeId id, long snapshot) {
+        return Optional.ofNullable(image.volumes().get(id))
+                .flatMap(volume -> volume.snapshot(snapshot))
+                .filter(s -> s.state() == Snapshot.State.SEALING)
+                .isPresent();
+    }
+}

@@ -1,0 +1,225 @@
+package io.mirach.server.admin.volume;
+
+import io.mirach.admin.CreateVolumeRequest;
+import io.mirach.admin.RenameRequest;
+import io.mirach.admin.ResizeRequest;
+import io.mirach.admin.ScheduleRequest;
+import io.mirach.admin.VolumeSettings;
+import io.mirach.admin.VolumeView;
+import io.mirach.model.ClusterImage;
+import io.mirach.model.Volume;
+import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeLabels;
+import io.mirach.model.trust.Permission;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import io.mirach.server.admin.http.IdempotencyKey;
+import io.mirach.server.admin.http.Paging;
+import io.mirach.server.admin.leader.MetaLeader;
+import io.mirach.server.admin.leader.Outlook;
+import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.cluster.StoredBytesSurvey;
+import io.mirach.server.metadata.MetaCommand;
+import io.mirach.server.metadata.VolumeCommand;
+import io.mirach.server.placement.SlotAssignment;
+import java.time.Clock;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** The admin API's part about volumes, on the meta leader. Blocks. Thread-safe. */
+public final class VolumeAdmin {
+    private final MetaLeader leader;
+    private final Creations creations;
+    private final NodeObservations observations;
+    private final StoredBytesSurvey survey;
+    private final Outlook outlook;
+    private final Clock clock;
+
+    public VolumeAdmin(
+            MetaLeader leader,
+            Creations creations,
+            NodeObservations observations,
+            StoredBytesSurvey survey,
+            Outlook outlook,
+            Clock clock) {
+        this.leader = leader;
+        this.creations = creations;
+        this.observations = observations;
+        this.survey = survey;
+        this.outlook = outlook;
+        this.clock = clock;
+    }
+
+    public List<VolumeView> all(Paging paging) {
+        ClusterImage image = leader.readyImage();
+        List<Volume> volumes =
+                paging.of(
+                                paging.volumes(image)
+                                        .filter(volume -> volume.lifecycle().trashed().isEmpty()),
+                                Paging.Cursor::of)
+                        .toList();
+        return leader.reports(image).volumes(volumes, stored(image, volumes));
+    }
+
+    public VolumeView one(NamedVolume named) {
+        ClusterImage image = leader.readyImage();
+        Volume volume = named.in(image);
+        return leader.reports(image).volume(volume, stored(image, List.of(volume)));
+    }
+
+    Map<VolumeId, Long> stored(ClusterImage image, Collection<Volume> volumes) {
+        return MetaLeader.join(survey.take(image, volumes), MetaLeader.SURVEY_TIMEOUT_MS);
+    }
+
+    public VolumeView create(CreateVolumeRequest request, Optional<IdempotencyKey> key) {
+        return created(
+                new VolumeId(creations.once(key, log -> log.apply(creation(request)).id())),
+                request.name());
+    }
+
+    private MetaCommand creation(CreateVolumeRequest request) {
+        leader.awaitReady();
+        // Names are unique in the whole cluster.
+        ClusterImage before = leader.wholeImage();
+        if (before.volumeNamed(request.name()).isPresent()) {
+            throw new MirachException(
+                    ErrorCode.VOLUME_EXISTS, "there is a volume '" + request.name() + "' already");
+        }
+        return new VolumeCommand.CreateVolume(
+                request.name(),
+                request.sizeBytes(),
+                request.extentBytes(),
+                SlotAssignment.forNewVolume(
+                        before, group -> observations.unledMs(group.raftGroupId())),
+                clock.millis(),
+                request.strictReads(),
+                inOwnProject(request.labels()));
+    }
+
+    private VolumeLabels inOwnProject(VolumeLabels asked) {
+        String own = leader.caller().tenant().orElse(asked.project());
+        if (!asked.project().equals(VolumeLabels.DEFAULT_PROJECT)) {
+            requireOwnProject(asked.project());
+        }
+        return new VolumeLabels(own, asked.tags());
+    }
+
+    /** To a tenant there is no other. */
+    private void requireOwnProject(String project) {
+        if (!leader.caller().tenant().orElse(project).equals(project)) {
+            throw new MirachException(
+                    ErrorCode.NO_SUCH_PROJECT, "there is no project '" + project + "'");
+        }
+    }
+
+    /** A volume that is being created, once it can be used. */
+    VolumeView created(VolumeId id, String name) {
+        // If its groups take longer, the answer says CREATING.
+        ClusterImage image =
+                leader.settled(
+                        current ->
+                                current.volumes().get(id) == null
+                                        || current.volumes().get(id).state()
+                                                != Volume.State.CREATING);
+        Volume volume = image.volumes().get(id);
+        if (volume == null || !volume.exists()) {
+            throw new MirachException(
+                    ErrorCode.NO_SUCH_VOLUME,
+                    "volume " + name + " was created, and has been deleted since");
+        }
+        return leader.reports(image).volume(volume, Map.of());
+    }
+
+    public VolumeView change(NamedVolume named, VolumeSettings settings) {
+        VolumeId id = named.in(leader.readyImage()).id();
+        settings.labels().flatMap(VolumeLabels.Change::project).ifPresent(this::requireOwnProject);
+        if (settings.limits().isPresent() && !leader.caller().may(Permission.MAINTAIN)) {
+            throw new MirachException(
+                    ErrorCode.FORBIDDEN, "I/O limits are set by the cluster's operators");
+        }
+        // First the one that can be refused, for an unknown project or its quota: then nothing else
+        // is changed either.
+        if (settings.labels().isPresent()) {
+            leader.change(new VolumeCommand.SetLabels(id, settings.labels().get()));
+        }
+        if (settings.strictReads().isPresent()) {
+            leader.change(new VolumeCommand.SetStrictReads(id, settings.strictReads().get()));
+        }
+        if (settings.limits().isPresent()) {
+            leader.change(new VolumeCommand.SetIoLimits(id, settings.limits().get()));
+        }
+        ClusterImage image = leader.image();
+        return view(image, id);
+    }
+
+    /** Of a volume that was just changed: by its id, since its name may be another's by now. */
+    VolumeView view(ClusterImage image, VolumeId id) {
+        Volume volume =
+                Optional.ofNullable(image.volumes().get(id))
+                        .filter(Volume::exists)
+                        .orElseThrow(
+                                () ->
+                                        new MirachException(
+                                                ErrorCode.NO_SUCH_VOLUME,
+                                                "the volume was deleted meanwhile"));
+        return leader.reports(image).volume(volume, Map.of());
+    }
+
+    public VolumeView rename(NamedVolume named, RenameRequest request) {
+        VolumeId id = named.in(leader.readyImage()).id();
+        leader.change(new VolumeCommand.RenameVolume(id, request.name()));
+        return view(leader.image(), id);
+    }
+
+    /** As {@link #delete}, but a volume with clones waits in the trash until they are gone. */
+    public void deleteDeferred(NamedVolume named, boolean now, boolean withSnapshots) {
+        leader.change(
+                new VolumeCommand.TrashVolumeDeferred(
+                        named.in(leader.readyImage()).id(),
+                        withSnapshots,
+                        clock.millis(),
+                        now ? 0 : outlook.trashKeepMs()));
+    }
+
+    public VolumeView schedule(NamedVolume named, ScheduleRequest request) {
+        VolumeId id = named.in(leader.readyImage()).id();
+        leader.change(new VolumeCommand.SetSchedule(id, request.schedule()));
+        ClusterImage image = leader.image();
+        return view(image, id);
+    }
+
+    /** Returns once it has its new size; if that takes long, the answer says what is pending. */
+    public VolumeView resize(NamedVolume named, ResizeRequest request) {
+        VolumeId id = named.in(leader.readyImage()).id();
+        leader.change(
+                new VolumeCommand.ResizeVolume(
+                        id, request.sizeBytes(), request.shrink(), request.reconnect()));
+        ClusterImage image =
+                leader.settled(
+                        current ->
+                                Optional.ofNullable(current.volumes().get(id))
+                                        .flatMap(v -> v.lifecycle().size().pendingBytes())
+                                        .isEmpty());
+        return view(image, id);
+    }
+
+    /**
+     * To the trash, unless there is none. Else returns once its blocks are gone, or are sure to go.
+     */
+    public void delete(NamedVolume named, boolean now, boolean withSnapshots) {
+        VolumeId id = named.in(leader.readyImage()).id();
+        if (!now && outlook.trashKeepMs() > 0) {
+            leader.change(
+                    new VolumeCommand.TrashVolume(
+                            id, withSnapshots, clock.millis(), outlook.trashKeepMs()));
+            return;
+        }
+        leader.change(
+                withSnapshots
+                        ? new VolumeCommand.DeleteVolumeAndSnapshots(id, clock.millis())
+                        : new VolumeCommand.DeleteVolume(id));
+        leader.settled(image -> !image.volumes().containsKey(id));
+    }
+}
