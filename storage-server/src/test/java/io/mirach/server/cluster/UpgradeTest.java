@@ -124,13 +124,13 @@ class UpgradeTest {
         beat(0, 1, 2, 3);
         upgrade.begin().join();
         upgrade.begin().join();
-        beat(3, 1, 2);
+        beat(ClusterLevel.NEWEST, 1, 2);
         assertThat(upgrade.view().summary())
-                .isEqualTo("0, being raised to 3: node node-3 has yet to confirm");
+                .isEqualTo("0, being raised to 4: node node-3 has yet to confirm");
         assertThatThrownBy(() -> meta.propose(newer).join())
                 .hasMessageContaining("needs a cluster at level 1");
 
-        beat(3, 3, 1, 2);
+        beat(ClusterLevel.NEWEST, 3, 1, 2);
         meta.propose(newer).join();
         assertThat(upgrade.view().upToDate()).isTrue();
         assertThat(log.logged)
