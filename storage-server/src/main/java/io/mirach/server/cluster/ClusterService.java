@@ -24,6 +24,7 @@ import io.mirach.protocol.cluster.RegisterGateway;
 import io.mirach.protocol.cluster.RenewAttachments;
 import io.mirach.protocol.cluster.Renewal;
 import io.mirach.server.metadata.AccessCommand;
+import io.mirach.server.metadata.CheckedOrder;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaCommandCodec;
 import io.mirach.server.metadata.MetaReply;
@@ -113,7 +114,8 @@ public final class ClusterService {
     /** A stranger in a cluster that is still open must not get access that outlasts its closing. */
     private CompletableFuture<MetaReply> change(Caller caller, JsonNode message) {
         MetaCommand command = MetaCommandCodec.read(message);
-        if (command.level() == ClusterLevel.TRUST && caller.role() != Role.NODE) {
+        if ((command.level() == ClusterLevel.TRUST || command instanceof CheckedOrder)
+                && caller.role() != Role.NODE) {
             throw new MirachException(ErrorCode.FORBIDDEN, "this change takes a node's key");
         }
         return meta.propose(command);

@@ -2,6 +2,7 @@ package io.mirach.server.cluster;
 
 import io.mirach.client.routing.ClusterRouting;
 import io.mirach.client.routing.RoutedRequest;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
@@ -12,6 +13,7 @@ import io.mirach.raft.OutcomeUnknownException;
 import io.mirach.raft.RefusedException;
 import io.mirach.raft.ReplicatedLog;
 import io.mirach.server.metadata.AuditCommand;
+import io.mirach.server.metadata.CheckedOrder;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaCommandCodec;
 import io.mirach.server.metadata.MetaReply;
@@ -119,9 +121,13 @@ public final class MetaGroup {
 
     /** What {@link #order} logs. */
     public MetaCommand audited(Caller caller, String action, MetaCommand command, long nowMs) {
-        return state.security().isPresent() || command instanceof TrustCommand
-                ? AuditCommand.Ordered.by(caller, action, command, nowMs)
-                : command;
+        MetaState now = state;
+        if (now.security().isEmpty() && !(command instanceof TrustCommand)) {
+            return command;
+        }
+        return now.level().inForce() >= ClusterLevel.CHECKS_AT_APPLY
+                ? CheckedOrder.by(caller, action, command, nowMs)
+                : AuditCommand.Ordered.by(caller, action, command, nowMs);
     }
 
     private CompletableFuture<MetaReply> log(MetaCommand command) {

@@ -94,6 +94,7 @@ import io.mirach.model.ClusterImage;
     @JsonSubTypes.Type(value = TrustCommand.Rotate.class, name = "rotate-ca"),
     @JsonSubTypes.Type(value = TrustCommand.Certified.class, name = "certified"),
     @JsonSubTypes.Type(value = AuditCommand.Ordered.class, name = "ordered"),
+    @JsonSubTypes.Type(value = CheckedOrder.class, name = "checked-order"),
     @JsonSubTypes.Type(value = AuditCommand.Noted.class, name = "noted"),
     @JsonSubTypes.Type(value = AuditCommand.Delivered.class, name = "audit-delivered")
 })
@@ -106,6 +107,7 @@ public sealed interface MetaCommand
                 LevelCommand,
                 TrustCommand,
                 AuditCommand,
+                CheckedOrder,
                 CreateOnce {
     /**
      * What this makes of a state. Pure; a refusal leaves the state as it is.
