@@ -1,35 +1,91 @@
 package io.mirach.model;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Volumes that share a quota. */
 public record Project(String name, Quota quota) {
-    /** What a project may have at most; {@link #UNLIMITED} where there is no limit. */
-    public record Quota(long maxBytes, long maxVolumes, long maxSnapshots) {
+    /**
+     * What a project may have at most; {@link #UNLIMITED} or empty where there is no limit.
+     *
+     * @param maxTrashBytes see {@link VolumeTable#trashBytesOf}; from level 4 on
+     * @param maxLockMs how far ahead a snapshot may be locked; from level 4 on
+     */
+    public record Quota(
+            long maxBytes,
+            long maxVolumes,
+            long maxSnapshots,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Long> maxTrashBytes,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Long> maxLockMs) {
         public static final long UNLIMITED = -1;
         public static final Quota NONE = new Quota(UNLIMITED, UNLIMITED, UNLIMITED);
 
         public Quota {
-            if (maxBytes < UNLIMITED || maxVolumes < UNLIMITED || maxSnapshots < UNLIMITED) {
+            maxTrashBytes = maxTrashBytes.filter(max -> max != UNLIMITED);
+            maxLockMs = maxLockMs.filter(max -> max != UNLIMITED);
+            if (maxBytes < UNLIMITED
+                    || maxVolumes < UNLIMITED
+                    || maxSnapshots < UNLIMITED
+                    || maxTrashBytes.orElse(0L) < 0
+                    || maxLockMs.orElse(0L) < 0) {
                 throw new IllegalArgumentException("a limit is a number from 0 on, or -1 for none");
             }
+        }
+
+        /** Without limits on the trash and on locks. */
+        public Quota(long maxBytes, long maxVolumes, long maxSnapshots) {
+            this(maxBytes, maxVolumes, maxSnapshots, Optional.empty(), Optional.empty());
         }
     }
 
     /** Some of a quota to change; what is empty stays. */
     public record QuotaChange(
-            Optional<Long> maxBytes, Optional<Long> maxVolumes, Optional<Long> maxSnapshots) {
+            Optional<Long> maxBytes,
+            Optional<Long> maxVolumes,
+            Optional<Long> maxSnapshots,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Long> maxTrashBytes,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Long> maxLockMs) {
+        private static final long DEFAULT_LOCK_MS = 366L * 24 * 3_600_000;
+
         public QuotaChange {
             maxBytes = maxBytes == null ? Optional.empty() : maxBytes;
             maxVolumes = maxVolumes == null ? Optional.empty() : maxVolumes;
             maxSnapshots = maxSnapshots == null ? Optional.empty() : maxSnapshots;
         }
 
+        /** Leaves the limits on the trash and on locks as they are. */
+        public QuotaChange(
+                Optional<Long> maxBytes, Optional<Long> maxVolumes, Optional<Long> maxSnapshots) {
+            this(maxBytes, maxVolumes, maxSnapshots, Optional.empty(), Optional.empty());
+        }
+
+        /**
+         * What a new project has before this change: if it gets a quota, locks of up to a year, and
+         * a trash of twice its size.
+         */
+        public Quota defaults() {
+            if (Stream.of(maxBytes, maxVolumes, maxSnapshots)
+                    .flatMap(Optional::stream)
+                    .allMatch(max -> max < 0)) {
+                return Quota.NONE;
+            }
+            return new Quota(
+                    Quota.UNLIMITED,
+                    Quota.UNLIMITED,
+                    Quota.UNLIMITED,
+                    maxBytes.filter(max -> max >= 0)
+                            .map(max -> 2 * Math.min(max, Long.MAX_VALUE / 2)),
+                    Optional.of(DEFAULT_LOCK_MS));
+        }
+
         public Quota applyTo(Quota old) {
             return new Quota(
                     maxBytes.orElse(old.maxBytes()),
                     maxVolumes.orElse(old.maxVolumes()),
-                    maxSnapshots.orElse(old.maxSnapshots()));
+                    maxSnapshots.orElse(old.maxSnapshots()),
+                    maxTrashBytes.or(old::maxTrashBytes),
+                    maxLockMs.or(old::maxLockMs));
         }
     }
 

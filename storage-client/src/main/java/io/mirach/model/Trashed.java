@@ -7,4 +7,9 @@ package io.mirach.model;
  * @param atMs since when, by the wall clock; milliseconds since 1970
  * @param untilMs from when on it may be deleted
  */
-public record Trashed(long atMs, long untilMs) {}
+public record Trashed(long atMs, long untilMs) {
+    /** 0 for a volume that only waits for its clones. */
+    public long keepMs() {
+        return untilMs - atMs;
+    }
+}

@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.pcollections.TreePMap;
 import org.pcollections.TreePSet;
@@ -18,6 +19,8 @@ public final class VolumeTable extends IdTable<VolumeId, Volume> {
 
     private final VolumeIndex<String> byName;
     private final VolumeIndex<VolumeId> byParent;
+    // By project: those in the trash, and those with deleted snapshots.
+    private final VolumeIndex<String> withTrash;
     private final TreePSet<VolumeId> beingSealed;
     private final TreePMap<String, Project.Use> useOfProjects;
     private final TreePMap<PlacementGroupId, Integer> slotsOfGroups;
@@ -26,6 +29,7 @@ public final class VolumeTable extends IdTable<VolumeId, Volume> {
         super(new IdTrie<>());
         byName = VolumeIndex.empty();
         byParent = VolumeIndex.empty();
+        withTrash = VolumeIndex.empty();
         beingSealed = TreePSet.empty();
         useOfProjects = TreePMap.empty();
         slotsOfGroups = TreePMap.empty();
@@ -39,6 +43,7 @@ public final class VolumeTable extends IdTable<VolumeId, Volume> {
         Optional<Volume> before = old.find(id);
         byName = old.byName.moved(id, name(before), name(after));
         byParent = old.byParent.moved(id, parent(before), parent(after));
+        withTrash = old.withTrash.moved(id, projectOfTrash(before), projectOfTrash(after));
         beingSealed =
                 after.flatMap(Volume::sealing).isPresent()
                         ? old.beingSealed.plus(id)
@@ -104,6 +109,52 @@ public final class VolumeTable extends IdTable<VolumeId, Volume> {
 
     public Project.Use useOf(String project) {
         return useOfProjects.getOrDefault(project, Project.Use.NONE);
+    }
+
+    /**
+     * The size of all that a project has deleted and that stays: volumes in the trash, and
+     * snapshots that clones read from.
+     */
+    public long trashBytesOf(String project) {
+        return withTrash.at(project).stream().map(this::get).mapToLong(this::trashBytesIn).sum();
+    }
+
+    /** One volume's part of {@link #trashBytesOf}. */
+    public long trashBytesIn(Volume volume) {
+        if (!withTrash.at(volume.project()).contains(volume.id())) {
+            return 0;
+        }
+        Set<Long> cloned =
+                clonesOf(volume.id())
+                        .filter(clone -> clone.state() != Volume.State.DELETING)
+                        .map(clone -> clone.origin().orElseThrow().snapshot())
+                        .collect(Collectors.toSet());
+        long forClones = 0;
+        // Shrinking a volume frees nothing that its snapshots hold.
+        long largest = volume.sizeBytes();
+        for (Snapshot snapshot : volume.snapshots()) {
+            if (snapshot.visible()) {
+                largest = Math.max(largest, snapshot.sizeBytes());
+            } else if (cloned.contains(snapshot.id())) {
+                forClones += snapshot.sizeBytes();
+            }
+        }
+        boolean stays =
+                volume.lifecycle()
+                        .trashed()
+                        .filter(trashed -> trashed.keepMs() > 0 || !cloned.isEmpty())
+                        .isPresent();
+        return forClones + (stays ? largest : 0);
+    }
+
+    private static Set<String> projectOfTrash(Optional<Volume> volume) {
+        return volume.filter(known -> known.state() != Volume.State.DELETING)
+                .filter(
+                        known ->
+                                !known.exists()
+                                        || !known.snapshots().stream().allMatch(Snapshot::visible))
+                .map(known -> Set.of(known.project()))
+                .orElse(Set.of());
     }
 
     /** How many slots of volumes lie in a group. */

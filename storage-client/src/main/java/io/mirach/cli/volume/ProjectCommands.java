@@ -8,6 +8,7 @@ import io.mirach.cli.ByteSize;
 import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.ReadCommand;
 import io.mirach.cli.Table;
+import io.mirach.cli.TimeSpan;
 import io.mirach.model.Project.Quota;
 import io.mirach.model.Project.QuotaChange;
 import io.mirach.protocol.ErrorCode;
@@ -41,7 +42,7 @@ public final class ProjectCommands {
             name = "ls",
             description = {
                 "List the projects, with what they have and may have.",
-                "SIZE is that of the volumes, however much of them is written. The trash does not count."
+                "SIZE is that of the volumes, however much of them is written. TRASH is that of deleted volumes, and of deleted snapshots that clones read from."
             },
             footer = {"", "Example:", "  mirach project ls"})
     static final class Ls extends ReadCommand<List<ProjectView>> {
@@ -57,13 +58,24 @@ public final class ProjectCommands {
 
         @Override
         protected void print(List<ProjectView> projects, PrintWriter out) {
-            Table table = new Table("NAME", "SIZE", "VOLUMES", "SNAPSHOTS");
+            Table table = new Table("NAME", "SIZE", "VOLUMES", "SNAPSHOTS", "TRASH", "MAX-LOCK");
             for (ProjectView p : projects) {
                 table.row(
                         p.name(),
                         of(p.use().bytes(), p.quota().maxBytes(), ByteSize::format),
                         of(p.use().volumes(), p.quota().maxVolumes(), Long::toString),
-                        of(p.use().snapshots(), p.quota().maxSnapshots(), Long::toString));
+                        of(p.use().snapshots(), p.quota().maxSnapshots(), Long::toString),
+                        p.trashBytes()
+                                .map(
+                                        used ->
+                                                of(
+                                                        used,
+                                                        p.quota()
+                                                                .maxTrashBytes()
+                                                                .orElse(Quota.UNLIMITED),
+                                                        ByteSize::format))
+                                .orElse("-"),
+                        p.quota().maxLockMs().map(TimeSpan::format).orElse(NONE));
             }
             table.print(out, "");
         }
@@ -102,15 +114,39 @@ public final class ProjectCommands {
                 description = "The snapshots of its volumes together.")
         Optional<String> maxSnapshots = Optional.empty();
 
+        @Option(
+                names = "--max-trash",
+                paramLabel = "SIZE|none",
+                description =
+                        "The sizes of its volumes in the trash, and of deleted snapshots that clones read from. A new project gets twice its --max-bytes.")
+        Optional<String> maxTrash = Optional.empty();
+
+        @Option(
+                names = "--max-lock",
+                paramLabel = "TIME|none",
+                description =
+                        "How far ahead a snapshot may be locked; 0 allows no lock. A new project with a quota gets 366d.")
+        Optional<String> maxLock = Optional.empty();
+
         private QuotaChange body() {
             return new QuotaChange(
-                    maxBytes.map(
-                            t ->
-                                    t.equals(NONE)
-                                            ? Quota.UNLIMITED
-                                            : ByteSize.parse("--max-bytes", t)),
+                    maxBytes.map(t -> size("--max-bytes", t)),
                     maxVolumes.map(t -> count("--max-volumes", t)),
-                    maxSnapshots.map(t -> count("--max-snapshots", t)));
+                    maxSnapshots.map(t -> count("--max-snapshots", t)),
+                    maxTrash.map(t -> size("--max-trash", t)),
+                    maxLock.map(SetQuota::lockMs));
+        }
+
+        private static long lockMs(String text) {
+            return switch (text) {
+                case NONE -> Quota.UNLIMITED;
+                case "0", "0s", "0d" -> 0;
+                default -> TimeSpan.parse("--max-lock", text).toMillis();
+            };
+        }
+
+        private static long size(String option, String text) {
+            return text.equals(NONE) ? Quota.UNLIMITED : ByteSize.parse(option, text);
         }
 
         private static long count(String option, String text) {
@@ -140,7 +176,7 @@ public final class ProjectCommands {
                             .filter(p -> p.name().equals(VolumeCommands.checkedName(name)))
                             .map(ProjectView::quota)
                             .findFirst()
-                            .orElse(Quota.NONE);
+                            .orElse(body().defaults());
             return "let project " + name + " have " + wording(body().applyTo(now));
         }
 
@@ -150,7 +186,13 @@ public final class ProjectCommands {
                     + ", volumes "
                     + limit(quota.maxVolumes(), Long::toString)
                     + ", snapshots "
-                    + limit(quota.maxSnapshots(), Long::toString);
+                    + limit(quota.maxSnapshots(), Long::toString)
+                    + quota.maxTrashBytes()
+                            .map(max -> ", trash " + limit(max, ByteSize::format))
+                            .orElse("")
+                    + quota.maxLockMs()
+                            .map(max -> ", locks " + limit(max, TimeSpan::format))
+                            .orElse("");
         }
 
         private static String limit(long max, LongFunction<String> format) {

@@ -32,6 +32,7 @@ import io.mirach.model.ClusterImage;
     @JsonSubTypes.Type(value = VolumeCommand.SetLabels.class, name = "set-labels"),
     @JsonSubTypes.Type(value = VolumeCommand.SetSchedule.class, name = "set-schedule"),
     @JsonSubTypes.Type(value = VolumeCommand.SetProject.class, name = "set-project"),
+    @JsonSubTypes.Type(value = VolumeCommand.SetProjectLimits.class, name = "set-project-limits"),
     @JsonSubTypes.Type(value = VolumeCommand.RemoveProject.class, name = "remove-project"),
     @JsonSubTypes.Type(value = VolumeCommand.ResizeVolume.class, name = "resize-volume"),
     @JsonSubTypes.Type(value = VolumeCommand.VolumeResized.class, name = "volume-resized"),

@@ -3,8 +3,11 @@ package io.mirach.server.metadata;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Project;
 import io.mirach.model.Volume;
+import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeTable;
 import io.mirach.protocol.ErrorCode;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -14,10 +17,16 @@ final class ProjectChanges {
     private ProjectChanges() {}
 
     static MetaTransition set(
-            MetaState state, ClusterImage image, VolumeCommand.SetProject command) {
+            MetaState state,
+            ClusterImage image,
+            VolumeCommand.SetProject command,
+            Project.Quota defaults) {
         try {
-            Project before = image.project(command.name());
-            Project after = new Project(command.name(), command.change().applyTo(before.quota()));
+            Project.Quota before =
+                    image.hasProject(command.name())
+                            ? image.project(command.name()).quota()
+                            : defaults;
+            Project after = new Project(command.name(), command.change().applyTo(before));
             return after.equals(image.projects().get(command.name()))
                     ? MetaTransition.unchanged(state)
                     : MetaTransition.to(state, ImageEdit.put(image, after));
@@ -116,7 +125,8 @@ final class ProjectChanges {
                                                     "snapshots",
                                                     had.snapshots(),
                                                     has.snapshots(),
-                                                    quota.maxSnapshots()));
+                                                    quota.maxSnapshots()))
+                            .or(() -> trashFull(before, project, from.volumes(), to.volumes()));
             if (refusal.isPresent()) {
                 return refusal.get();
             }
@@ -146,5 +156,60 @@ final class ProjectChanges {
                                         + " --max-"
                                         + what
                                         + " N"));
+    }
+
+    private static Optional<MetaTransition> trashFull(
+            MetaState state, Project project, VolumeTable from, VolumeTable to) {
+        // The sum takes a look at all of the project's trash, so only changes that add to it pay
+        // for that.
+        if (project.quota().maxTrashBytes().isEmpty()
+                || to.changedSince(from).stream()
+                        .allMatch(
+                                id ->
+                                        trashBytes(to, id, project)
+                                                <= trashBytes(from, id, project))) {
+            return Optional.empty();
+        }
+        long max = project.quota().maxTrashBytes().get();
+        long has = to.trashBytesOf(project.name());
+        return has <= max
+                ? Optional.empty()
+                : Optional.of(
+                        MetaTransition.refuse(
+                                state,
+                                ErrorCode.OVER_QUOTA,
+                                "project %s may keep %s bytes in the trash and for clones, and would keep %s"
+                                        .formatted(project.name(), max, has),
+                                "purge what 'mirach trash ls' shows, or flatten clones; an administrator may raise it: mirach project set "
+                                        + project.name()
+                                        + " --max-trash SIZE"));
+    }
+
+    private static long trashBytes(VolumeTable volumes, VolumeId id, Project project) {
+        return volumes.find(id)
+                .filter(volume -> volume.project().equals(project.name()))
+                .map(volumes::trashBytesIn)
+                .orElse(0L);
+    }
+
+    /** OVER_QUOTA if a lock that is set now would last longer than the project allows. */
+    static Optional<MetaTransition> lockTooLong(
+            MetaState state, Project project, long untilMs, long nowMs) {
+        return project.quota()
+                .maxLockMs()
+                .filter(max -> untilMs - nowMs > max)
+                .map(
+                        max ->
+                                MetaTransition.refuse(
+                                        state,
+                                        ErrorCode.OVER_QUOTA,
+                                        "project "
+                                                + project.name()
+                                                + " may lock a snapshot until "
+                                                + Instant.ofEpochMilli(nowMs + max)
+                                                + " at most",
+                                        "lock it for less, and again later; an administrator may raise it: mirach project set "
+                                                + project.name()
+                                                + " --max-lock TIME"));
     }
 }

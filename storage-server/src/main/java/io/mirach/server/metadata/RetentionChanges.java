@@ -86,6 +86,15 @@ final class RetentionChanges {
                     locked(volume, snapshot) + "; nobody can end that earlier",
                     "wait until then; a later date can be set");
         }
+        Optional<MetaTransition> tooLong =
+                ProjectChanges.lockTooLong(
+                        state,
+                        image.project(volume.project()),
+                        next.lockedUntilMs(),
+                        command.atMs());
+        if (tooLong.isPresent() && next.lockedUntilMs() > snapshot.protection().lockedUntilMs()) {
+            return tooLong.get();
+        }
         return next.equals(snapshot.protection())
                 ? MetaTransition.unchanged(state)
                 : MetaTransition.to(

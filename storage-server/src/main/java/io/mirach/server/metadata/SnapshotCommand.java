@@ -110,8 +110,10 @@ public sealed interface SnapshotCommand extends MetaCommand {
 
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
-            return RetentionChanges.delete(
-                    state, image, new DeleteSnapshot(volume, snapshot, atMs), true);
+            return ProjectChanges.withinQuota(
+                    state,
+                    RetentionChanges.delete(
+                            state, image, new DeleteSnapshot(volume, snapshot, atMs), true));
         }
     }
 

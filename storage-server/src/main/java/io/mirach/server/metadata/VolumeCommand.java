@@ -1,6 +1,7 @@
 package io.mirach.server.metadata;
 
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.IoLimitsChange;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Project;
@@ -80,8 +81,33 @@ public sealed interface VolumeCommand extends MetaCommand {
     /** Changes what a project may have; makes it, if there is none. */
     record SetProject(String name, Project.QuotaChange change) implements VolumeCommand {
         @Override
+        public int level() {
+            return change.maxTrashBytes().isPresent() || change.maxLockMs().isPresent()
+                    ? ClusterLevel.CHECKS_AT_APPLY
+                    : 0;
+        }
+
+        @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
-            return ProjectChanges.set(state, image, this);
+            return ProjectChanges.set(state, image, this, Project.Quota.NONE);
+        }
+    }
+
+    /**
+     * The same with defaults.
+     *
+     * @param defaults what the change starts from if the project is new
+     */
+    record SetProjectLimits(String name, Project.QuotaChange change, Project.Quota defaults)
+            implements VolumeCommand {
+        @Override
+        public int level() {
+            return ClusterLevel.CHECKS_AT_APPLY;
+        }
+
+        @Override
+        public MetaTransition apply(MetaState state, ClusterImage image) {
+            return ProjectChanges.set(state, image, new SetProject(name, change), defaults);
         }
     }
 
@@ -134,7 +160,7 @@ public sealed interface VolumeCommand extends MetaCommand {
             implements VolumeCommand {
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
-            return TrashChanges.trash(state, image, this, false);
+            return ProjectChanges.withinQuota(state, TrashChanges.trash(state, image, this, false));
         }
     }
 
@@ -148,8 +174,13 @@ public sealed interface VolumeCommand extends MetaCommand {
 
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
-            return TrashChanges.trash(
-                    state, image, new TrashVolume(volume, withSnapshots, atMs, keepMs), true);
+            return ProjectChanges.withinQuota(
+                    state,
+                    TrashChanges.trash(
+                            state,
+                            image,
+                            new TrashVolume(volume, withSnapshots, atMs, keepMs),
+                            true));
         }
     }
 

@@ -4,10 +4,13 @@ import static io.mirach.server.metadata.MetaFixtures.form;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Project;
+import io.mirach.model.Protection;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeLabels;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.Json;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -15,6 +18,7 @@ import org.junit.jupiter.api.Test;
 
 class ProjectChangesTest {
     private static final long GIB = 1L << 30;
+    private static final long DAY = 86_400_000;
 
     private MetaState state =
             MetaFixtures.after(form(), quota(Optional.of(4 * GIB), Optional.of(2L)));
@@ -144,5 +148,100 @@ class ProjectChangesTest {
     private MetaCommand label(Map<String, String> tags, List<String> untag) {
         return new VolumeCommand.SetLabels(
                 id("a"), new VolumeLabels.Change(Optional.empty(), tags, untag));
+    }
+
+    private Project.Quota limit(String project, String json) throws Exception {
+        Project.QuotaChange change =
+                Json.mapper().readValue(json.replace('\'', '"'), Project.QuotaChange.class);
+        apply(logged(new VolumeCommand.SetProjectLimits(project, change, change.defaults())))
+                .orThrow();
+        return image().project(project).quota();
+    }
+
+    private static MetaCommand logged(MetaCommand command) {
+        return MetaCommandCodec.decode(MetaCommandCodec.encodeNew(command));
+    }
+
+    private long snapshot(String volume) {
+        long taken = apply(new SnapshotCommand.CreateSnapshot(id(volume), "s", 0)).orThrow().id();
+        apply(new SnapshotCommand.LayerSealed(id(volume), taken)).orThrow();
+        return taken;
+    }
+
+    @Test
+    void onlyANewProjectWithAQuotaGetsDefaults() throws Exception {
+        assertThat(limit("new", "{'maxBytes': 5}"))
+                .isEqualTo(new Project.Quota(5, -1, -1, Optional.of(10L), Optional.of(366 * DAY)));
+        assertThat(limit("named", "{'maxBytes': 5, 'maxTrashBytes': -1, 'maxLockMs': 0}"))
+                .isEqualTo(new Project.Quota(5, -1, -1, Optional.empty(), Optional.of(0L)));
+        assertThat(limit("free", "{}")).isEqualTo(Project.Quota.NONE);
+        for (String old : List.of("free", VolumeLabels.DEFAULT_PROJECT)) {
+            assertThat(limit(old, "{'maxBytes': 5}")).isEqualTo(new Project.Quota(5, -1, -1));
+        }
+    }
+
+    @Test
+    void lowerLevelsSeeNothingOfTheLimitsOnTrashAndLocks() throws Exception {
+        MetaCommand old = quota(Optional.of(GIB), Optional.empty());
+        assertThat(logged(old)).isEqualTo(old);
+        assertThat(old.level()).isZero();
+        assertThat(old.described() + Json.mapper().writeValueAsString(image().project("web")))
+                .doesNotContain("Trash", "Lock");
+        Project.QuotaChange locks =
+                Json.mapper().readValue("{\"maxLockMs\": 1}", Project.QuotaChange.class);
+        assertThat(new VolumeCommand.SetProject("web", locks).level())
+                .isEqualTo(ClusterLevel.CHECKS_AT_APPLY);
+    }
+
+    @Test
+    void aLockIsNoLongerThanTheProjectAllowsAndOutlastsALoweredLimit() throws Exception {
+        create("a", GIB, "web").orThrow();
+        long snapshot = snapshot("a");
+        limit("web", "{'maxLockMs': 100}");
+        assertThat(lock(snapshot, new Protection(false, 1101))).isEqualTo(ErrorCode.OVER_QUOTA);
+        assertThat(lock(snapshot, new Protection(false, 1100))).isEqualTo(ErrorCode.OK);
+        limit("web", "{'maxLockMs': 0}");
+        assertThat(lock(snapshot, new Protection(true, 1100))).isEqualTo(ErrorCode.OK);
+        assertThat(lock(snapshot, Protection.NONE)).isEqualTo(ErrorCode.SNAPSHOT_PROTECTED);
+    }
+
+    private ErrorCode lock(long snapshot, Protection protection) {
+        return apply(new SnapshotCommand.ProtectSnapshot(id("a"), snapshot, protection, 1000))
+                .code();
+    }
+
+    @Test
+    void aFullTrashTakesNoMoreUntilItIsPurged() throws Exception {
+        limit("web", "{'maxTrashBytes': " + 2 * GIB + "}");
+        create("a", 2 * GIB, "web").orThrow();
+        VolumeId first = id("a");
+        snapshot("a");
+        apply(new VolumeCommand.ResizeVolume(first, GIB, true, false)).orThrow();
+        apply(new VolumeCommand.TrashVolume(first, true, 0, DAY)).orThrow();
+        create("b", GIB, "web").orThrow();
+        create("c", GIB, "web").orThrow();
+        MetaCommand second = new VolumeCommand.TrashVolume(id("b"), false, 0, DAY);
+        assertThat(apply(second).code()).isEqualTo(ErrorCode.OVER_QUOTA);
+        apply(new VolumeCommand.TrashVolumeDeferred(id("c"), false, 0, 0)).orThrow();
+        apply(new VolumeCommand.PurgeVolume(first, 0)).orThrow();
+        apply(second).orThrow();
+        assertThat(image().volumes().trashBytesOf("web")).isEqualTo(GIB);
+    }
+
+    @Test
+    void whatIsKeptForClonesCountsAsTrash() throws Exception {
+        limit("web", "{'maxTrashBytes': 0}");
+        create("a", GIB, "web").orThrow();
+        long snapshot = snapshot("a");
+        apply(new VolumeCommand.CloneVolume(id("a"), snapshot, false, "b", GIB, 0)).orThrow();
+        MetaCommand deferred = new SnapshotCommand.DeleteSnapshotDeferred(id("a"), snapshot, 0);
+        assertThat(apply(deferred).code()).isEqualTo(ErrorCode.OVER_QUOTA);
+        assertThat(apply(new VolumeCommand.TrashVolumeDeferred(id("a"), true, 0, 0)).code())
+                .isEqualTo(ErrorCode.OVER_QUOTA);
+        limit("web", "{'maxTrashBytes': " + GIB + "}");
+        apply(deferred).orThrow();
+        assertThat(image().volumes().trashBytesOf("web")).isEqualTo(GIB);
+        apply(new VolumeCommand.VolumeFlattened(id("b"), snapshot)).orThrow();
+        assertThat(image().volumes().trashBytesOf("web")).isZero();
     }
 }

@@ -2,6 +2,7 @@ package io.mirach.server.admin.access;
 
 import io.mirach.admin.ProjectView;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Project;
 import io.mirach.model.VolumeLabels;
 import io.mirach.protocol.ErrorCode;
@@ -9,6 +10,7 @@ import io.mirach.protocol.MirachException;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.metadata.VolumeCommand;
 import java.util.List;
+import java.util.Optional;
 import java.util.TreeSet;
 
 /** The admin API's part about projects, on the meta leader. Blocks. Thread-safe. */
@@ -29,13 +31,21 @@ public final class ProjectAdmin {
                 .toList();
     }
 
-    private static ProjectView view(ClusterImage image, String name) {
-        return new ProjectView(name, image.project(name).quota(), image.volumes().useOf(name));
+    private ProjectView view(ClusterImage image, String name) {
+        return new ProjectView(
+                name,
+                image.project(name).quota(),
+                image.volumes().useOf(name),
+                // Its clones may have moved to other projects.
+                Optional.of(leader.wholeImage().volumes().trashBytesOf(name)));
     }
 
     public ProjectView set(String name, Project.QuotaChange change) {
         leader.readyImage();
-        leader.change(new VolumeCommand.SetProject(name, change));
+        leader.change(
+                leader.level().inForce() < ClusterLevel.CHECKS_AT_APPLY
+                        ? new VolumeCommand.SetProject(name, change)
+                        : new VolumeCommand.SetProjectLimits(name, change, change.defaults()));
         return view(leader.readyImage(), name);
     }
 
