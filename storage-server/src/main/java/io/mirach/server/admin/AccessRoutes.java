@@ -19,6 +19,8 @@ import io.mirach.server.admin.access.GrantAdmin;
 import io.mirach.server.admin.http.ApiCallers;
 import io.mirach.server.admin.http.HttpMessages;
 import io.mirach.server.admin.http.Paging;
+import io.mirach.server.admin.http.Parameter;
+import io.mirach.server.admin.http.Query;
 
 /** The admin API's routes about keys, tokens, the CA and the audit log. */
 final class AccessRoutes {
@@ -66,7 +68,7 @@ final class AccessRoutes {
                 Routes.OWN_TOKEN,
                 Permission.LOG_OUT,
                 (admin, request) -> admin.grantAdmin().logOut());
-        routes.get(
+        routes.list(
                 Routes.ACCESS,
                 Permission.SEE_ACCESS,
                 (admin, request) ->
@@ -79,14 +81,15 @@ final class AccessRoutes {
                                 .revoke(
                                         request.pathParam("kind"),
                                         request.pathParam("name"),
-                                        HttpMessages.isSet(request, "force")));
+                                        Query.of(request).isSet(Parameter.FORCE)),
+                Parameter.FORCE);
         routes.get(
                 Routes.CA, Permission.LOCATE, (admin, request) -> admin.grantAdmin().authority());
         routes.post(
                 Routes.CA,
                 Permission.GRANT,
                 (admin, request) -> admin.grantAdmin().rotate(body(request, RotateRequest.class)));
-        routes.get(
+        routes.list(
                 Routes.AUDIT,
                 Permission.SEE_AUDIT,
                 (admin, request) -> admin.auditAdmin().records(new Paging(request)));

@@ -12,14 +12,18 @@ import io.mirach.protocol.MirachException;
 import io.mirach.server.admin.http.ApiCallers;
 import io.mirach.server.admin.http.HttpMessages;
 import io.mirach.server.admin.http.LeaderForwarding;
+import io.mirach.server.admin.http.Parameter;
+import io.mirach.server.admin.http.Query;
 import io.mirach.server.admin.http.RequestLevel;
+import io.mirach.server.admin.http.Route;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Adds routes to the admin API, each with the permission that it asks for. The meta leader answers
- * most; another node passes those on.
+ * The table of the admin API's routes, each with the permission that it asks for and the parameters
+ * that it takes. The meta leader answers most; another node passes those on.
  */
 final class ApiRoutes {
     private static final int NO_CONTENT = 204;
@@ -38,6 +42,7 @@ final class ApiRoutes {
     private final NodeControl node;
     private final Supplier<Optional<AdminServer.Membership>> membership;
     private final ApiCallers callers;
+    private final List<Route> table = new ArrayList<>();
 
     ApiRoutes(
             JavalinConfig config,
@@ -50,36 +55,95 @@ final class ApiRoutes {
         this.callers = callers;
     }
 
-    /** What every node answers by itself. */
-    void here(HandlerType method, String path, Permission permission, Handler handler) {
-        config.routes.addHttpHandler(
-                method,
-                path,
+    List<Route> table() {
+        return List.copyOf(table);
+    }
+
+    private void add(Route route, Handler handler) {
+        table.add(route);
+        Handler checked =
                 request -> {
-                    require(request, permission);
+                    require(request, route.permission());
+                    Query query = Query.read(request, route);
+                    if (route.destroys()) {
+                        query.requireUnderstood();
+                    }
+                    if (route.method().equals(HandlerType.DELETE)) {
+                        HttpMessages.requireNoBody(request);
+                    }
                     handler.handle(request);
-                });
+                };
+        config.routes.addHttpHandler(route.method(), route.path(), checked);
+    }
+
+    /** What every node answers by itself. */
+    void here(
+            HandlerType method,
+            String path,
+            Permission permission,
+            Handler handler,
+            Parameter... takes) {
+        add(
+                new Route(
+                        method,
+                        path,
+                        permission,
+                        List.of(takes),
+                        method.equals(HandlerType.DELETE)),
+                handler);
     }
 
     void require(Context request, Permission permission) {
         callers.require(request, permission);
     }
 
-    void get(String path, Permission permission, View view) {
-        here(HandlerType.GET, path, permission, request -> onLeader(request, answering(view)));
+    void get(String path, Permission permission, View view, Parameter... takes) {
+        here(
+                HandlerType.GET,
+                path,
+                permission,
+                request -> onLeader(request, answering(view)),
+                takes);
     }
 
-    void post(String path, Permission permission, View view) {
-        here(HandlerType.POST, path, permission, request -> onLeader(request, answering(view)));
+    /** A GET that comes in pages. */
+    void list(String path, Permission permission, View view) {
+        get(path, permission, view, Parameter.LIMIT, Parameter.AFTER);
+    }
+
+    void post(String path, Permission permission, View view, Parameter... takes) {
+        here(
+                HandlerType.POST,
+                path,
+                permission,
+                request -> onLeader(request, answering(view)),
+                takes);
     }
 
     /** The same without an answer. */
-    void order(String path, Permission permission, Order order) {
-        here(HandlerType.POST, path, permission, request -> onLeader(request, obeying(order)));
+    void order(String path, Permission permission, Order order, Parameter... takes) {
+        here(
+                HandlerType.POST,
+                path,
+                permission,
+                request -> onLeader(request, obeying(order)),
+                takes);
     }
 
-    void delete(String path, Permission permission, Order order) {
-        here(HandlerType.DELETE, path, permission, request -> onLeader(request, obeying(order)));
+    /** A POST that destroys data. Like a DELETE, it is refused unless its query is understood. */
+    void destroy(String path, Permission permission, View view, Parameter... takes) {
+        add(
+                new Route(HandlerType.POST, path, permission, List.of(takes), true),
+                request -> onLeader(request, answering(view)));
+    }
+
+    void delete(String path, Permission permission, Order order, Parameter... takes) {
+        here(
+                HandlerType.DELETE,
+                path,
+                permission,
+                request -> onLeader(request, obeying(order)),
+                takes);
     }
 
     /** Answers with what this node has to say; if that is nothing, the leader answers. */

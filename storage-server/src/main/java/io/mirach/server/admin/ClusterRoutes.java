@@ -2,10 +2,8 @@ package io.mirach.server.admin;
 
 import static io.mirach.server.admin.http.HttpMessages.body;
 import static io.mirach.server.admin.http.HttpMessages.digest;
-import static io.mirach.server.admin.http.HttpMessages.isSet;
 import static io.mirach.server.admin.http.HttpMessages.nodeName;
 import static io.mirach.server.admin.http.HttpMessages.pg;
-import static io.mirach.server.admin.http.HttpMessages.query;
 
 import io.mirach.admin.AddNodeRequest;
 import io.mirach.admin.GatewayView;
@@ -16,6 +14,8 @@ import io.mirach.admin.Routes;
 import io.mirach.admin.ScrubRequest;
 import io.mirach.model.trust.Permission;
 import io.mirach.server.admin.http.Paging;
+import io.mirach.server.admin.http.Parameter;
+import io.mirach.server.admin.http.Query;
 
 /** The admin API's routes about the cluster, its nodes, gateways and placement groups. */
 final class ClusterRoutes {
@@ -30,11 +30,11 @@ final class ClusterRoutes {
                 Routes.DF,
                 Permission.OBSERVE,
                 (admin, request) -> admin.statusAdmin().observedReports().space().df());
-        routes.get(
+        routes.list(
                 Routes.SPACE,
                 Permission.OBSERVE,
                 (admin, request) -> admin.statusAdmin().space(new Paging(request)));
-        routes.get(
+        routes.list(
                 Routes.GATEWAYS,
                 Permission.SEE_VOLUMES,
                 (admin, request) ->
@@ -43,7 +43,11 @@ final class ClusterRoutes {
                 Routes.GATEWAY,
                 Permission.ADMINISTER,
                 (admin, request) ->
-                        admin.gatewayAdmin().remove(nodeName(request), isSet(request, "force")));
+                        admin.gatewayAdmin()
+                                .remove(
+                                        nodeName(request),
+                                        Query.of(request).isSet(Parameter.FORCE)),
+                Parameter.FORCE);
         routes.post(
                 Routes.CLUSTER_UPGRADE,
                 Permission.ADMINISTER,
@@ -53,7 +57,7 @@ final class ClusterRoutes {
     }
 
     private static void nodes(ApiRoutes routes) {
-        routes.get(
+        routes.list(
                 Routes.NODES,
                 Permission.OBSERVE,
                 (admin, request) ->
@@ -84,7 +88,7 @@ final class ClusterRoutes {
     }
 
     private static void placementGroups(ApiRoutes routes) {
-        routes.get(
+        routes.list(
                 Routes.PGS,
                 Permission.OBSERVE,
                 (admin, request) ->
@@ -116,11 +120,11 @@ final class ClusterRoutes {
                         admin.recoveryAdmin()
                                 .look(
                                         pg(request),
-                                        query(request, "from"),
-                                        query(request, "empty")
-                                                .filter("true"::equals)
-                                                .isPresent()));
-        routes.post(
+                                        Query.of(request).text(Parameter.FROM),
+                                        Query.of(request).isSet(Parameter.EMPTY)),
+                Parameter.FROM,
+                Parameter.EMPTY);
+        routes.destroy(
                 Routes.PG_RECOVERY,
                 Permission.ADMINISTER,
                 (admin, request) ->

@@ -1,8 +1,6 @@
 package io.mirach.server.admin;
 
 import static io.mirach.server.admin.http.HttpMessages.body;
-import static io.mirach.server.admin.http.HttpMessages.query;
-import static io.mirach.server.admin.http.HttpMessages.queryNumber;
 import static io.mirach.server.admin.http.HttpMessages.volumeName;
 
 import io.javalin.http.Context;
@@ -18,10 +16,11 @@ import io.mirach.model.VolumeName;
 import io.mirach.model.trust.Permission;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
-import io.mirach.server.admin.http.HttpMessages;
 import io.mirach.server.admin.http.IdempotencyKey;
 import io.mirach.server.admin.http.IfMatch;
 import io.mirach.server.admin.http.Paging;
+import io.mirach.server.admin.http.Parameter;
+import io.mirach.server.admin.http.Query;
 import io.mirach.server.admin.volume.NamedVolume;
 import java.util.Optional;
 
@@ -30,7 +29,7 @@ final class SnapshotRoutes {
     private SnapshotRoutes() {}
 
     static void add(ApiRoutes routes) {
-        routes.get(
+        routes.list(
                 Routes.SNAPSHOTS,
                 Permission.SEE_VOLUMES,
                 (admin, request) -> admin.snapshotAdmin().all(new Paging(request)));
@@ -41,7 +40,7 @@ final class SnapshotRoutes {
                     var body = body(request, CreateSnapshotSetRequest.class);
                     return admin.snapshotAdmin().createSet(body, IdempotencyKey.of(request, body));
                 });
-        routes.get(
+        routes.list(
                 Routes.VOLUME_SNAPSHOTS,
                 Permission.SEE_VOLUMES,
                 (admin, request) ->
@@ -71,7 +70,9 @@ final class SnapshotRoutes {
                                         snapshotName(request),
                                         IfMatch.of(request),
                                         to(request),
-                                        queryNumber(request, "offset").orElse(0L)));
+                                        Query.of(request).number(Parameter.OFFSET).orElse(0L)),
+                Parameter.TO,
+                Parameter.OFFSET);
         routes.post(
                 Routes.SNAPSHOT_DIGEST,
                 Permission.CHANGE_VOLUMES,
@@ -89,7 +90,8 @@ final class SnapshotRoutes {
                                 .delete(
                                         snapshotName(request),
                                         IfMatch.of(request),
-                                        HttpMessages.isSet(request, "deferred")));
+                                        Query.of(request).isSet(Parameter.DEFERRED)),
+                Parameter.DEFERRED);
         routes.post(
                 Routes.SNAPSHOT_PROTECTION,
                 Permission.CHANGE_VOLUMES,
@@ -99,7 +101,7 @@ final class SnapshotRoutes {
                                         snapshotName(request),
                                         IfMatch.of(request),
                                         body(request, ProtectSnapshotRequest.class)));
-        routes.post(
+        routes.destroy(
                 Routes.SNAPSHOT_ROLLBACK,
                 Permission.CHANGE_VOLUMES,
                 (admin, request) ->
@@ -126,7 +128,7 @@ final class SnapshotRoutes {
     }
 
     private static Optional<String> to(Context request) {
-        Optional<String> name = query(request, "to");
+        Optional<String> name = Query.of(request).text(Parameter.TO);
         name.filter(n -> !VolumeName.isValid(n))
                 .ifPresent(
                         n -> {

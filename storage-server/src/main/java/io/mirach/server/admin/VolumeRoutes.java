@@ -1,9 +1,6 @@
 package io.mirach.server.admin;
 
 import static io.mirach.server.admin.http.HttpMessages.body;
-import static io.mirach.server.admin.http.HttpMessages.isSet;
-import static io.mirach.server.admin.http.HttpMessages.query;
-import static io.mirach.server.admin.http.HttpMessages.queryNumber;
 import static io.mirach.server.admin.http.HttpMessages.volumeName;
 
 import io.javalin.http.Context;
@@ -21,9 +18,10 @@ import io.mirach.model.Project;
 import io.mirach.model.trust.Permission;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
-import io.mirach.server.admin.http.HttpMessages;
 import io.mirach.server.admin.http.IdempotencyKey;
 import io.mirach.server.admin.http.Paging;
+import io.mirach.server.admin.http.Parameter;
+import io.mirach.server.admin.http.Query;
 import io.mirach.server.admin.volume.NamedVolume;
 
 /** The admin API's routes about volumes, who may use them, projects and the trash. */
@@ -38,7 +36,7 @@ final class VolumeRoutes {
     }
 
     private static void volumes(ApiRoutes routes) {
-        routes.get(
+        routes.list(
                 Routes.VOLUMES,
                 Permission.SEE_VOLUMES,
                 (admin, request) -> admin.volumeAdmin().all(new Paging(request)));
@@ -65,7 +63,7 @@ final class VolumeRoutes {
                                 .change(
                                         NamedVolume.of(request),
                                         body(request, VolumeSettings.class)));
-        routes.post(
+        routes.destroy(
                 Routes.VOLUME_SCHEDULE,
                 Permission.CHANGE_VOLUMES,
                 (admin, request) ->
@@ -76,11 +74,13 @@ final class VolumeRoutes {
         routes.post(
                 Routes.VOLUME_SIZE,
                 Permission.CHANGE_VOLUMES,
-                (admin, request) ->
-                        admin.volumeAdmin()
-                                .resize(
-                                        NamedVolume.of(request),
-                                        body(request, ResizeRequest.class)));
+                (admin, request) -> {
+                    var body = body(request, ResizeRequest.class);
+                    if (body.shrink()) {
+                        Query.of(request).requireUnderstood();
+                    }
+                    return admin.volumeAdmin().resize(NamedVolume.of(request), body);
+                });
         routes.post(
                 Routes.VOLUME_RENAME,
                 Permission.CHANGE_VOLUMES,
@@ -92,16 +92,19 @@ final class VolumeRoutes {
         routes.delete(
                 Routes.VOLUME,
                 Permission.CHANGE_VOLUMES,
-                (admin, request) -> delete(routes, admin, request));
+                (admin, request) -> delete(routes, admin, request),
+                Parameter.NOW,
+                Parameter.WITH_SNAPSHOTS,
+                Parameter.DEFERRED);
     }
 
     private static void delete(ApiRoutes routes, ClusterAdmin admin, Context request) {
-        boolean now = isSet(request, "now");
+        boolean now = Query.of(request).isSet(Parameter.NOW);
         if (now) {
             routes.require(request, Permission.PURGE);
         }
-        boolean withSnapshots = isSet(request, "with-snapshots");
-        if (isSet(request, "deferred")) {
+        boolean withSnapshots = Query.of(request).isSet(Parameter.WITH_SNAPSHOTS);
+        if (Query.of(request).isSet(Parameter.DEFERRED)) {
             admin.volumeAdmin().deleteDeferred(NamedVolume.of(request), now, withSnapshots);
         } else {
             admin.volumeAdmin().delete(NamedVolume.of(request), now, withSnapshots);
@@ -109,7 +112,7 @@ final class VolumeRoutes {
     }
 
     private static void access(ApiRoutes routes) {
-        routes.get(
+        routes.list(
                 Routes.ATTACHMENTS,
                 Permission.SEE_VOLUMES,
                 (admin, request) ->
@@ -126,7 +129,8 @@ final class VolumeRoutes {
                                 .export(
                                         NamedVolume.of(request),
                                         body(request, ExportRequest.class),
-                                        HttpMessages.patience(request)));
+                                        Query.of(request).patience()),
+                Parameter.WAIT);
         routes.delete(
                 Routes.VOLUME_EXPORT,
                 Permission.CHANGE_VOLUMES,
@@ -134,8 +138,10 @@ final class VolumeRoutes {
                         admin.accessAdmin()
                                 .removeExport(
                                         NamedVolume.of(request),
-                                        query(request, "gateway"),
-                                        HttpMessages.patience(request)));
+                                        Query.of(request).text(Parameter.GATEWAY),
+                                        Query.of(request).patience()),
+                Parameter.GATEWAY,
+                Parameter.WAIT);
         routes.order(
                 Routes.VOLUME_DETACH,
                 Permission.CHANGE_VOLUMES,
@@ -147,7 +153,7 @@ final class VolumeRoutes {
     }
 
     private static void projects(ApiRoutes routes) {
-        routes.get(
+        routes.list(
                 Routes.PROJECTS,
                 Permission.SEE_VOLUMES,
                 (admin, request) ->
@@ -167,7 +173,7 @@ final class VolumeRoutes {
     }
 
     private static void trash(ApiRoutes routes) {
-        routes.get(
+        routes.list(
                 Routes.TRASH,
                 Permission.SEE_VOLUMES,
                 (admin, request) -> admin.trashAdmin().all(new Paging(request)));
@@ -191,7 +197,10 @@ final class VolumeRoutes {
                 Permission.PURGE,
                 (admin, request) ->
                         admin.trashAdmin()
-                                .purge(NamedVolume.of(request), queryNumber(request, "id")));
+                                .purge(
+                                        NamedVolume.of(request),
+                                        Query.of(request).number(Parameter.ID)),
+                Parameter.ID);
     }
 
     /**

@@ -203,6 +203,31 @@ class AdminServerTest {
     }
 
     @Test
+    void whatDestroysDataIsRefusedUnlessAllOfItIsUnderstood() throws Exception {
+        for (String path :
+                List.of(
+                        "trash?id=562",
+                        "volumes/db?snapshot=monday",
+                        "volumes/db?now=maybe",
+                        "volumes/db/export?gatway=a")) {
+            assertRefused("DELETE", "/v1/" + path, "", 400, ErrorCode.INVALID_ARGUMENT);
+        }
+        assertRefused("DELETE", "/v1/trash", "{\"id\": 562}", 400, ErrorCode.INVALID_ARGUMENT);
+        assertRefused(
+                "POST",
+                "/v1/volumes/db/snapshots/s/rollback?keepAs=x",
+                "{}",
+                400,
+                ErrorCode.INVALID_ARGUMENT);
+
+        // These get as far as the missing cluster.
+        assertRefused(
+                "DELETE", "/v1/volumes/db?now=True&wait=5s", "{}", 409, ErrorCode.NOT_INITIALISED);
+        assertRefused("GET", "/v1/volumes?_=1", "", 409, ErrorCode.NOT_INITIALISED);
+        assertRefused("POST", "/v1/volumes?trace=1", "{}", 409, ErrorCode.NOT_INITIALISED);
+    }
+
+    @Test
     void anEmptyNameIsNotTheWholeTrash() {
         assertThatCode(() -> VolumeRoutes.requireCollection("/v1/trash"))
                 .doesNotThrowAnyException();

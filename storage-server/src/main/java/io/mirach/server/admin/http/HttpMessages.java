@@ -6,14 +6,12 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.ObjectReader;
 import io.javalin.http.Context;
-import io.mirach.config.WrittenTime;
 import io.mirach.model.VolumeName;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
 import java.io.IOException;
-import java.time.Duration;
-import java.util.Optional;
+import java.nio.charset.StandardCharsets;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,9 +21,6 @@ public final class HttpMessages {
     private static final Logger LOG = LoggerFactory.getLogger(HttpMessages.class);
     private static final ObjectReader READER =
             Json.mapper().reader().with(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
-
-    // Below what a node waits for the leader that it passed a request on to.
-    private static final Duration MAX_WAIT = Duration.ofSeconds(60);
 
     private HttpMessages() {}
 
@@ -51,40 +46,7 @@ public final class HttpMessages {
         return number("digest", request.pathParam("digest"), Long.MAX_VALUE);
     }
 
-    public static Optional<String> query(Context request, String name) {
-        return Optional.ofNullable(request.queryParam(name));
-    }
-
-    public static boolean isSet(Context request, String name) {
-        return "true".equals(request.queryParam(name));
-    }
-
-    /** A number from 0 on. */
-    public static Optional<Long> queryNumber(Context request, String name) {
-        return query(request, name).map(text -> number(name, text, Long.MAX_VALUE));
-    }
-
-    /** For how long the caller wants to wait; zero if not at all. */
-    public static Duration patience(Context request) {
-        String text = query(request, "wait").orElse("false");
-        try {
-            Duration time =
-                    switch (text) {
-                        case "false" -> Duration.ZERO;
-                        case "", "true" -> MAX_WAIT;
-                        default -> WrittenTime.parseSeconds(text);
-                    };
-            if (time.compareTo(MAX_WAIT) > 0) {
-                throw new MirachException(
-                        ErrorCode.INVALID_ARGUMENT, "wait: at most " + MAX_WAIT.toSeconds() + "s");
-            }
-            return time;
-        } catch (IllegalArgumentException e) {
-            throw new MirachException(ErrorCode.INVALID_ARGUMENT, "wait: " + e.getMessage(), e);
-        }
-    }
-
-    private static long number(String name, String text, long max) {
+    static long number(String name, String text, long max) {
         try {
             long number = Long.parseLong(text);
             if (number >= 0 && number <= max) {
@@ -95,6 +57,17 @@ public final class HttpMessages {
         }
         throw new MirachException(
                 ErrorCode.INVALID_ARGUMENT, name + ": not a number: '" + text + "'");
+    }
+
+    /** What a deletion is about stands in its path and query; a body would be passed over. */
+    public static void requireNoBody(Context request) {
+        if (!new String(request.bodyAsBytes(), StandardCharsets.UTF_8)
+                .strip()
+                .matches("|null|\"\"|\\{\\s*}")) {
+            throw new MirachException(
+                            ErrorCode.INVALID_ARGUMENT, "DELETE takes no body; nothing is changed")
+                    .withRemedy("put its parameters into the query");
+        }
     }
 
     public static <T> T body(Context request, Class<T> type) {

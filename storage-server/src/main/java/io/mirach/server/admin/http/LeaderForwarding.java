@@ -108,7 +108,7 @@ public final class LeaderForwarding {
 
     private HttpResponse<InputStream> send(String leader, Context request, boolean read)
             throws IOException {
-        String query = request.queryString() == null ? "" : "?" + request.queryString();
+        String query = Query.of(request).encoded();
         byte[] body = request.bodyAsBytes();
         HttpRequest.Builder onward =
                 credentials

@@ -18,7 +18,6 @@ import java.util.stream.Stream;
  * place in the list's order, so it stays good when its element is deleted.
  */
 public final class Paging {
-    static final List<String> PARAMETERS = List.of("limit", "after");
     static final String HEADER = "Link";
     private static final int MAX_LIMIT = 10_000;
 
@@ -52,9 +51,10 @@ public final class Paging {
 
     public Paging(Context request) {
         this.request = request;
-        this.limit = HttpMessages.queryNumber(request, "limit");
+        this.limit = Query.of(request).number(Parameter.LIMIT);
         this.after =
-                HttpMessages.query(request, "after")
+                Query.of(request)
+                        .text(Parameter.AFTER)
                         .filter(text -> !text.isEmpty())
                         .map(Cursor::parse)
                         .orElse(new Cursor("", -1));

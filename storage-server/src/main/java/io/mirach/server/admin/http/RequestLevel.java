@@ -1,15 +1,12 @@
 package io.mirach.server.admin.http;
 
 import io.javalin.http.Context;
-import io.mirach.model.ClusterLevel;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.cluster.MetaGroup;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.IntSupplier;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * Headers and parameters of later levels. A leader of level 0 would ignore them, and delete the
@@ -18,7 +15,6 @@ import java.util.stream.Stream;
 public final class RequestLevel {
     static final List<String> HEADERS = List.of(IfMatch.HEADER, IdempotencyKey.HEADER);
 
-    private static final List<String> PARAMETERS = List.of("wait", "deferred");
     private static final Pattern ONE_VOLUME = Pattern.compile("/v1/(volumes|trash)/[^/].*");
 
     private RequestLevel() {}
@@ -34,20 +30,21 @@ public final class RequestLevel {
                     ErrorCode.INVALID_ARGUMENT,
                     IfMatch.HEADER + " is for paths that name a volume or snapshot");
         }
-        Optional<String> newer =
-                Stream.concat(
-                                HEADERS.stream().filter(name -> request.header(name) != null),
-                                PARAMETERS.stream()
-                                        .filter(name -> request.queryParam(name) != null)
-                                        .map(name -> "?" + name))
-                        .findFirst();
-        if (newer.isPresent() && level.getAsInt() < 1) {
-            throw MetaGroup.levelTooLow(1, newer.get());
+        for (String header : HEADERS) {
+            if (request.header(header) != null) {
+                require(level, 1, header);
+            }
         }
-        // An older node that passes a page on drops its link, and the list would seem to end there.
-        if (Paging.PARAMETERS.stream().anyMatch(name -> request.queryParam(name) != null)
-                && level.getAsInt() < ClusterLevel.MAP_IN_PARTS) {
-            throw MetaGroup.levelTooLow(ClusterLevel.MAP_IN_PARTS, "a list in pages");
+        for (Parameter parameter : Parameter.values()) {
+            if (Query.of(request).first(parameter).isPresent()) {
+                require(level, parameter.level(), "?" + parameter.word());
+            }
+        }
+    }
+
+    private static void require(IntSupplier level, int needed, String what) {
+        if (needed > 0 && level.getAsInt() < needed) {
+            throw MetaGroup.levelTooLow(needed, what);
         }
     }
 }
