@@ -1,11 +1,13 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- Nodes and gateways: one line per event on standard error; whoever starts them redirects it. -->
 <configuration>
+  <conversionRule conversionWord="printable" class="io.mirach.ops.logging.PrintableLine"/>
+  <conversionRule conversionWord="printableTrace" class="io.mirach.ops.logging.PrintableTrace"/>
   <appender name="STDERR" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
     <filter class="io.mirach.ops.logging.EverydayRaftFailures"/>
     <encoder>
-      <pattern>%d{yyyy-MM-dd HH:mm:ss.SSS} %-5level [%.20thread] %logger{0}: %msg%n%rEx{8}</pattern>
+      <pattern>%d{yyyy-MM-dd HH:mm:ss.SSS} %-5level %printable([%.20thread] %logger{0}: %msg){}%n%printableTrace{8}</pattern>
     </encoder>
   </appender>
   <logger name="org.apache.ratis" level="WARN"/>

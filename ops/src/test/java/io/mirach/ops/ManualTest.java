@@ -44,7 +44,7 @@ class ManualTest {
         assertThat(missing).isEmpty();
     }
 
-    private static List<Path> sources() throws IOException {
+    static List<Path> sources() throws IOException {
         List<Path> files = new ArrayList<>();
         for (String source : SOURCES) {
             try (Stream<Path> tree = Files.walk(CHECKOUT.resolve(source))) {

@@ -2,6 +2,7 @@ package io.mirach.cli;
 
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
+import io.mirach.model.Printable;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.BufferedReader;
@@ -45,6 +46,15 @@ public abstract class ChangeCommand implements Callable<Integer> {
         return false;
     }
 
+    /** Whether {@link #check} words several lines. It must then escape any free text in them. */
+    protected boolean plansInLines() {
+        return false;
+    }
+
+    private String printable(String plan) {
+        return plansInLines() ? Printable.lines(plan) : Printable.line(plan);
+    }
+
     private static final String ORDER_STANDS =
             "an order that was given stands; see 'mirach status'";
 
@@ -59,7 +69,8 @@ public abstract class ChangeCommand implements Callable<Integer> {
         if (api.curl) {
             calls.forEach(call -> out.println(ApiOptions.asCurl(choice, call)));
         } else if (dryRun) {
-            out.println("would " + check(choice.client()) + "; nothing is changed (--dry-run)");
+            String plan = "would " + check(choice.client()) + "; nothing is changed (--dry-run)";
+            printable(plan).lines().forEach(out::println);
         } else {
             OrderlyEnd orderly =
                     OrderlyEnd.atOnce(spec.commandLine().getErr()).leaves(ORDER_STANDS);
@@ -91,7 +102,7 @@ public abstract class ChangeCommand implements Callable<Integer> {
     protected final void confirm(String what, String word) {
         leaves("nothing is changed");
         PrintWriter err = spec.commandLine().getErr();
-        err.print(what + " Type " + word + " to go on: ");
+        err.print(printable(what + " Type " + word + " to go on: "));
         err.flush();
         String answer;
         try {

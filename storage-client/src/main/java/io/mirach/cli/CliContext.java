@@ -39,16 +39,23 @@ public record CliContext(
     public static CliContext ofProcess() {
         return new CliContext(
                 System.getenv(),
-                homeOfUser(),
+                homeOf(System.getenv(), System.getProperty("user.home")),
                 System.console() != null && System.getenv("TERM") != null,
                 CliClock.system(),
                 System.in);
     }
 
-    /** Java knows no home of a user that has no name, as is usual in containers. */
-    private static Path homeOfUser() {
-        String home = System.getProperty("user.home");
-        return Path.of(home.equals("?") ? System.getenv().getOrDefault("HOME", "/") : home);
+    /**
+     * What a shell means by {@code ~}.
+     *
+     * @param ofAccount "?" for a user that has no name, as is usual in containers
+     */
+    static Path homeOf(Map<String, String> environment, String ofAccount) {
+        String home = environment.getOrDefault("HOME", "");
+        if (!home.isEmpty()) {
+            return Path.of(home);
+        }
+        return Path.of(ofAccount.equals("?") ? "/" : ofAccount);
     }
 
     /** {@code ${XDG_STATE_HOME:-~/.local/state}/mirach/dev}: where {@code mirach dev} keeps all. */

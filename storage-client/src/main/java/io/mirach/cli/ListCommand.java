@@ -1,6 +1,7 @@
 package io.mirach.cli;
 
 import io.mirach.admin.AdminClient;
+import io.mirach.model.Printable;
 import java.io.PrintWriter;
 import java.util.Iterator;
 import java.util.List;
@@ -42,7 +43,7 @@ public abstract class ListCommand<T> extends ReadCommand<List<T>> {
                 case TABLE -> above = table(page).printBelow(above, out, "");
                 case JSON -> {
                     for (T element : page) {
-                        out.print(separator + json(element));
+                        out.print(separator + Printable.lines(json(element)));
                         separator = ", ";
                     }
                 }

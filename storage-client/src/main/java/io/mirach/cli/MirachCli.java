@@ -37,8 +37,10 @@ public final class MirachCli {
 
     /** Runs a command. One whose output could not be written is no success. */
     static int run(CommandLine commandLine, String... args) {
-        int exitCode = commandLine.execute(args);
         PrintWriter out = commandLine.getOut();
+        commandLine.setOut(new LineWriter(out));
+        commandLine.setErr(new LineWriter(commandLine.getErr()));
+        int exitCode = commandLine.execute(args);
         if (!out.checkError()) {
             return exitCode;
         }

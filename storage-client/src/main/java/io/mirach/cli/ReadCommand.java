@@ -101,7 +101,7 @@ public abstract class ReadCommand<T> implements Callable<Integer> {
         CliContext context = MirachCommand.contextOf(spec);
         while (true) {
             StringWriter screen = new StringWriter();
-            PrintWriter page = new PrintWriter(screen);
+            PrintWriter page = new LineWriter(new PrintWriter(screen));
             try {
                 show(fetch(client), page);
             } catch (MirachException e) {
@@ -120,7 +120,7 @@ public abstract class ReadCommand<T> implements Callable<Integer> {
     final void show(T answer, PrintWriter out) {
         switch (output) {
             case TABLE -> print(answer, out);
-            case JSON -> out.println(json(answer));
+            case JSON -> json(answer).lines().forEach(out::println);
             case YAML -> out.print(yaml(answer));
         }
         out.flush();

@@ -1,5 +1,6 @@
 package io.mirach.cli;
 
+import io.mirach.model.Printable;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -36,7 +37,7 @@ public final class Table {
         }
         List<String> row = new ArrayList<>();
         for (Object cell : cells) {
-            String text = String.valueOf(cell);
+            String text = Printable.line(String.valueOf(cell));
             row.add(text.isEmpty() ? "-" : text);
         }
         rows.add(row);

@@ -51,7 +51,7 @@ public record HttpEndpoint(String host, int port) {
 
     private static MirachException invalid(String text) {
         return new MirachException(ErrorCode.INVALID_ARGUMENT, "not an endpoint: '" + text + "'")
-                .withRemedy("write HOST:PORT[,HOST:PORT...], e.g. 127.0.0.1:10811");
+                .withRemedy("write HOST:PORT[,HOST:PORT...], e.g. 10.0.0.1:7480");
     }
 
     public URI uri(String path) {

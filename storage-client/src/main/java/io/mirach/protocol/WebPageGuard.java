@@ -46,7 +46,7 @@ public final class WebPageGuard {
                     new MirachException(
                                     ErrorCode.FORBIDDEN,
                                     "web pages of other origins may not change anything here")
-                            .withRemedy("call the API from a program, such as mirach or curl"));
+                            .withRemedy("call the API from a program, such as curl or mirach"));
         }
         return Optional.empty();
     }

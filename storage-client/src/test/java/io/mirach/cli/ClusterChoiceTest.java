@@ -74,4 +74,11 @@ class ClusterChoiceTest {
         assertThatThrownBy(() -> choice(Map.of()).client())
                 .hasMessageContaining("there is no certificate");
     }
+
+    @Test
+    void theVariableHomeGoesBeforeTheAccount() {
+        assertThat(CliContext.homeOf(Map.of("HOME", "/job"), "/nonexistent")).hasToString("/job");
+        assertThat(CliContext.homeOf(Map.of("HOME", ""), "/home/a")).hasToString("/home/a");
+        assertThat(CliContext.homeOf(Map.of(), "?")).hasToString("/");
+    }
 }

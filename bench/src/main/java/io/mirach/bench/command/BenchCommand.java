@@ -258,7 +258,7 @@ final class BenchCommand implements Callable<Integer> {
     private void show(BenchReport report, PrintWriter out) {
         switch (output) {
             case TABLE -> ReportTable.print(report, out);
-            case JSON -> out.println(written(Json.mapper(), report, true));
+            case JSON -> written(Json.mapper(), report, true).lines().forEach(out::println);
             case YAML -> {
                 YAMLMapper yaml =
                         YAMLMapper.builder()

@@ -237,8 +237,9 @@ final class ChaosCommand implements Callable<Integer> {
                 report.answeredReads(),
                 report.unknownWrites(),
                 report.time().toSeconds());
-        report.trouble().ifPresent(why -> out.println("TROUBLE: " + why));
-        report.violations().forEach(violation -> out.println("VIOLATION: " + violation));
+        report.trouble().ifPresent(why -> ("TROUBLE: " + why).lines().forEach(out::println));
+        report.violations()
+                .forEach(violation -> ("VIOLATION: " + violation).lines().forEach(out::println));
         if (report.passed()) {
             out.println("no violation");
         } else {

@@ -263,15 +263,15 @@ final class DevCluster {
         }
     }
 
-    private static MirachException withLog(ErrorCode code, String detail, DevProcess process) {
+    private MirachException withLog(ErrorCode code, String detail, DevProcess process) {
         List<String> lines = process.lastLogLines();
+        lines.forEach(line -> progress.tell("  " + line));
         return new MirachException(
                         code,
                         detail
                                 + (lines.isEmpty()
                                         ? "; it logged nothing"
-                                        : "; the last lines of its log:\n  "
-                                                + String.join("\n  ", lines)))
+                                        : "; the last lines of its log are above"))
                 .withRemedy("read " + process.log());
     }
 

@@ -93,4 +93,16 @@ class LoggingConfigurationTest {
                 .warn("cannot create", new ServerNotReadyException("not yet"));
         assertThat(written()).contains("cannot create", "not yet");
     }
+
+    @Test
+    void aNameForgesNoLineInAMessageOrAStackTrace() {
+        String name = "x\nforged\033[2K";
+        Exception failure = new IllegalStateException(name, new IllegalArgumentException(name));
+        failure.addSuppressed(new IllegalStateException(name));
+        logger("io.mirach.nbd.Negotiation").warn("no export {}", name, failure);
+
+        assertThat(written())
+                .contains("no export x\\nforged\\u001b[2K\n", "\n\tat ")
+                .doesNotContain("\nforged", "\033");
+    }
 }

@@ -5,6 +5,8 @@ import io.mirach.admin.AdminCalls;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.Routes;
 import io.mirach.model.trust.AuditRecord;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.JoinCode;
 import java.util.List;
@@ -32,7 +34,15 @@ public final class AccessClient {
     }
 
     public JoinView join(JoinRequest request) {
-        return calls.one(AdminCall.repeatablePost(Routes.JOIN, request), JoinView.class);
+        try {
+            return calls.one(AdminCall.repeatablePost(Routes.JOIN, request), JoinView.class);
+        } catch (MirachException e) {
+            // The addresses come from the code: no option changes them.
+            throw e.code() == ErrorCode.UNREACHABLE
+                    ? e.withRemedy(
+                            "check that these nodes run and can be reached from here, and repeat the command")
+                    : e;
+        }
     }
 
     public FoundingView enter(EnterRequest request) {

@@ -10,6 +10,7 @@ import io.mirach.admin.Routes;
 import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.Progress;
 import io.mirach.cli.TimeSpan;
+import io.mirach.model.Printable;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
@@ -112,10 +113,18 @@ final class NodeRestartCommand extends ChangeCommand {
     }
 
     @Override
+    protected boolean plansInLines() {
+        return true;
+    }
+
+    @Override
     protected String check(AdminClient client) {
         StringBuilder text = new StringBuilder("restart, one after the other:");
         for (NodeSummary node : chosen(client)) {
-            text.append("\n  ").append(node.name()).append(": ").append(commandFor(node));
+            text.append("\n  ")
+                    .append(node.name())
+                    .append(": ")
+                    .append(Printable.line(commandFor(node)));
         }
         return text.append('\n').toString();
     }

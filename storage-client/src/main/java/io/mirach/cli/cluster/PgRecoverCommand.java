@@ -124,6 +124,11 @@ final class PgRecoverCommand extends ChangeCommand {
     }
 
     @Override
+    protected boolean plansInLines() {
+        return true;
+    }
+
+    @Override
     protected String check(AdminClient client) {
         if (discardOld) {
             return "delete what " + name() + " was before its recovery" + leftOn(found(client));

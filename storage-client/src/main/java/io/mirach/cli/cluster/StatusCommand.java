@@ -12,6 +12,7 @@ import io.mirach.cli.ExitCode;
 import io.mirach.cli.ReadCommand;
 import io.mirach.cli.Table;
 import io.mirach.cli.Wording;
+import io.mirach.model.Printable;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Optional;
@@ -72,7 +73,12 @@ public final class StatusCommand extends ReadCommand<StatusView> {
             out.println();
             printAttachments(status.attachments(), out);
         }
-        nextCommand(status).ifPresent(command -> out.println("\nnext: " + command));
+        nextCommand(status)
+                .ifPresent(
+                        command -> {
+                            out.println();
+                            out.println("next: " + command);
+                        });
     }
 
     private static void printServices(StatusView status, PrintWriter out) {
@@ -106,7 +112,7 @@ public final class StatusCommand extends ReadCommand<StatusView> {
                                                     out.println(
                                                             "               warning: " + warning));
                         });
-        out.println("  gateways     " + gateways(status.gateways()));
+        ("  gateways     " + gateways(status.gateways())).lines().forEach(out::println);
     }
 
     private static String seen(long lastSeenMs) {
@@ -125,6 +131,7 @@ public final class StatusCommand extends ReadCommand<StatusView> {
                                         + (g.nbdUris().isEmpty()
                                                 ? ""
                                                 : " at " + String.join(" ", g.nbdUris())))
+                .map(Printable::line)
                 .collect(Collectors.joining("\n               "));
     }
 

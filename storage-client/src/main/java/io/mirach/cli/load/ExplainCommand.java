@@ -96,7 +96,7 @@ public final class ExplainCommand implements Callable<Integer> {
                         clients.missing());
         PrintWriter out = spec.commandLine().getOut();
         if (options.output == LoadOptions.Output.JSON) {
-            out.println(LoadOptions.json(explanation));
+            LoadOptions.json(explanation).lines().forEach(out::println);
         } else {
             print(explanation, out);
         }

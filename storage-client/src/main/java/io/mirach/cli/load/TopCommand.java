@@ -2,6 +2,7 @@ package io.mirach.cli.load;
 
 import io.mirach.cli.CliContext;
 import io.mirach.cli.ExitCode;
+import io.mirach.cli.LineWriter;
 import io.mirach.cli.Table;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -111,7 +112,7 @@ public final class TopCommand implements Callable<Integer> {
         do {
             context.clock().pause(time);
             StringWriter screen = new StringWriter();
-            PrintWriter page = new PrintWriter(screen);
+            PrintWriter page = new LineWriter(new PrintWriter(screen));
             try {
                 show(top(nodes.look()), page);
             } catch (MirachException e) {
@@ -143,7 +144,7 @@ public final class TopCommand implements Callable<Integer> {
 
     private void show(Top top, PrintWriter out) {
         if (options.output == LoadOptions.Output.JSON) {
-            out.println(LoadOptions.json(top));
+            LoadOptions.json(top).lines().forEach(out::println);
             return;
         }
         if (top.busyVolumes() == 0) {

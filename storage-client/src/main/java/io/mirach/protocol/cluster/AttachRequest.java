@@ -2,6 +2,7 @@ package io.mirach.protocol.cluster;
 
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterLevel;
+import io.mirach.model.Printable;
 import java.util.OptionalInt;
 
 /**
@@ -24,6 +25,11 @@ public record AttachRequest(
         boolean force,
         long migrationWindowMs,
         OptionalInt level) {
+
+    public AttachRequest {
+        Printable.check("a gateway's name", gateway, RegisterGateway.MAX_NAME_CHARS);
+        Printable.check("a host's name", host, RegisterGateway.MAX_NAME_CHARS);
+    }
 
     /** Of this release. */
     public AttachRequest(

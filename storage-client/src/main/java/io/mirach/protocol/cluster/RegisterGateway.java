@@ -3,6 +3,7 @@ package io.mirach.protocol.cluster;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.Gateway;
+import io.mirach.model.Printable;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -22,8 +23,16 @@ public record RegisterGateway(
         Optional<String> httpAddress,
         OptionalInt level,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) OptionalInt plainClients) {
+    static final int MAX_NAME_CHARS = 255;
+    private static final int MAX_URIS_CHARS = 4096;
+
     public RegisterGateway {
         Objects.requireNonNull(gateway, "gateway");
+        // These go into the cluster map, which every node and gateway holds.
+        Printable.check("a gateway's name", gateway.name(), MAX_NAME_CHARS);
+        Printable.check("a host's name", gateway.host(), MAX_NAME_CHARS);
+        Printable.check(
+                "the list of NBD URIs", String.join(" ", gateway.nbdUris()), MAX_URIS_CHARS);
         ended = List.copyOf(ended);
         // Gateways of before do not tell.
         httpAddress = Objects.requireNonNullElse(httpAddress, Optional.empty());
