@@ -1,6 +1,7 @@
 package io.mirach.cli;
 
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.access.AccessClient;
 import io.mirach.config.ConfigText;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.HttpEndpoint;
@@ -8,6 +9,7 @@ import io.mirach.protocol.MirachException;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.Pem;
 import io.mirach.tls.Token;
+import java.io.PrintWriter;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +17,7 @@ import java.security.cert.X509Certificate;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiFunction;
 
 /**
  * Which cluster a command means, and as whom it calls. The first of these names the cluster: the
@@ -138,9 +141,49 @@ public final class ClusterChoice {
         return new AdminClient(login().endpoints(), credentialsOfLogin());
     }
 
+    /** After each command. A login that kept a replaced CA would trust whoever stole its key. */
+    void followRotation(PrintWriter err) {
+        try {
+            login().follow(
+                            () ->
+                                    new AccessClient(usesLogin() ? client() : clientOfLogin())
+                                            .authority()
+                                            .pem());
+        } catch (MirachException e) {
+            err.println("warning: the login keeps a CA that was replaced: " + e.code());
+            err.flush();
+        }
+    }
+
+    /** Tells root on a node how to get past a login that does not work. */
+    MirachException explained(MirachException failure) {
+        return explained(failure, USUAL_SOCKET);
+    }
+
+    MirachException explained(MirachException failure, Path socket) {
+        boolean hidesSocket =
+                (failure.code() == ErrorCode.UNAUTHENTICATED
+                                || failure.code() == ErrorCode.UNREACHABLE)
+                        && named.isEmpty()
+                        && !namesPorts()
+                        && Files.exists(socket)
+                        && Files.exists(login().authorization());
+        if (!hidesSocket) {
+            return failure;
+        }
+        return failure.withRemedy(
+                Remedies.of(failure)
+                        + ". Root on a node needs no login: run 'mirach logout', or set MIRACH_ENDPOINT="
+                        + SOCKET_PREFIX
+                        + socket);
+    }
+
     private Credentials credentialsOfLogin() {
         return credentials(
-                login().token(), login().authorization().toString(), login().authority());
+                login().token(),
+                login().authorization().toString(),
+                login().authority(),
+                login()::credentials);
     }
 
     private Credentials credentials() {
@@ -148,7 +191,13 @@ public final class ClusterChoice {
             return credentialsOfLogin();
         }
         return variable(TOKEN_VARIABLE)
-                .map(token -> credentials(token, TOKEN_VARIABLE, authorityOfVariable()))
+                .map(
+                        token ->
+                                credentials(
+                                        token,
+                                        TOKEN_VARIABLE,
+                                        authorityOfVariable(),
+                                        Credentials::ofUser))
                 .orElse(Credentials.NONE);
     }
 
@@ -167,7 +216,11 @@ public final class ClusterChoice {
                                                 "set it to a file with what 'mirach ca show --pem' prints"));
     }
 
-    private static Credentials credentials(String text, String from, Path authority) {
+    private static Credentials credentials(
+            String text,
+            String from,
+            Path authority,
+            BiFunction<Token, List<X509Certificate>, Credentials> maker) {
         Token token =
                 Token.parse(text)
                         .orElseThrow(
@@ -181,7 +234,7 @@ public final class ClusterChoice {
             if (certificates.isEmpty()) {
                 throw new IllegalArgumentException("there is no certificate in PEM");
             }
-            return Credentials.ofUser(token, certificates);
+            return maker.apply(token, certificates);
         } catch (IllegalArgumentException e) {
             throw new MirachException(
                     ErrorCode.INVALID_CONFIG, authority + ": " + e.getMessage(), e);

@@ -11,10 +11,12 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /** The {@code mirach} command. */
@@ -58,6 +60,28 @@ public final class MirachCli {
             err.flush();
         }
         return exitCode == ExitCode.OK.number() ? exitCodeOf(failure).number() : exitCode;
+    }
+
+    private static int execute(ParseResult parsed) {
+        CommandLine root = parsed.commandSpec().commandLine();
+        try {
+            return ArgumentCharacters.runUndamaged(parsed);
+        } finally {
+            choiceOf(root).followRotation(root.getErr());
+        }
+    }
+
+    private static ClusterChoice choiceOf(CommandLine command) {
+        return new ClusterChoice(
+                MirachCommand.contextOf(command.getCommandSpec()),
+                Stream.ofNullable(command.getParseResult())
+                        .flatMap(parsed -> parsed.asCommandLineList().stream())
+                        .flatMap(
+                                each ->
+                                        Stream.ofNullable(
+                                                each.getCommandSpec().findOption("--endpoint")))
+                        .flatMap(option -> option.stringValues().stream())
+                        .findFirst());
     }
 
     private static ExitCode exitCodeOf(MirachException failure) {
@@ -110,7 +134,7 @@ public final class MirachCli {
                 .setUsageHelpLongOptionsMaxWidth(28)
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .setAbbreviatedSubcommandsAllowed(false)
-                .setExecutionStrategy(ArgumentCharacters::runUndamaged)
+                .setExecutionStrategy(MirachCli::execute)
                 .setParameterExceptionHandler(MirachCli::reportUsage)
                 .setExecutionExceptionHandler(
                         (e, commandLine, parsed) -> report(e, commandLine, root.debug));
@@ -164,7 +188,7 @@ public final class MirachCli {
     private static int report(Exception e, CommandLine commandLine, boolean debug) {
         PrintWriter err = commandLine.getErr();
         commandLine.getOut().flush();
-        MirachException failure = asMirachException(e);
+        MirachException failure = choiceOf(commandLine).explained(asMirachException(e));
         printError(
                 err,
                 failure.code().name(),

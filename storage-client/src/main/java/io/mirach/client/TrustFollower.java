@@ -182,12 +182,16 @@ public final class TrustFollower implements AutoCloseable {
         Instant begin = own.getNotBefore().toInstant();
         boolean byDate = now.isBefore(begin) || now.isAfter(begin.plus(RENEW_AFTER));
         return (byDate && System.nanoTime() - renewedAtNanos >= TRUST_DATES_AFTER.toNanos())
-                || !own.getIssuerX500Principal()
-                        .equals(
-                                Pem.certificates(trust.authority())
-                                        .get(0)
-                                        .getSubjectX500Principal())
+                || !isFrom(Pem.certificates(trust.authority()).get(0), keyring.chain())
                 || !names(own).containsAll(hosts.stream().map(TrustFollower::normal).toList());
+    }
+
+    /** An operator may renew a CA under its name, with a new key or with the same. */
+    private static boolean isFrom(X509Certificate authority, List<X509Certificate> chain) {
+        return Pem.isSignedBy(chain.get(0), authority.getPublicKey())
+                && (chain.size() == 1
+                        || Pem.isOwnAuthority(authority)
+                        || chain.contains(authority));
     }
 
     private static List<String> names(X509Certificate certificate) {

@@ -12,6 +12,7 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
@@ -55,8 +56,22 @@ public final class Credentials {
      * @param authorities the certificates of the cluster's CA; at least one
      */
     public static Credentials ofUser(Token token, List<X509Certificate> authorities) {
+        return ofUser(token, authorities, Optional.empty(), () -> {});
+    }
+
+    /**
+     * @param clusterId the token is shown to nodes of this cluster only
+     * @param replaced runs during a handshake that shows that the cluster has a later CA
+     */
+    public static Credentials ofUser(
+            Token token,
+            List<X509Certificate> authorities,
+            Optional<UUID> clusterId,
+            Runnable replaced) {
         return new Credentials(
-                Keyring.NONE, Optional.of(PeerCheck.ofNodesOf(authorities)), Optional.of(token));
+                Keyring.NONE,
+                Optional.of(PeerCheck.ofNodesOf(authorities, clusterId, replaced)),
+                Optional.of(token));
     }
 
     /** To redeem a code: TLS to the keys that it names. */

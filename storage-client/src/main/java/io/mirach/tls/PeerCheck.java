@@ -6,12 +6,17 @@ import java.io.IOException;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.security.PublicKey;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
@@ -25,7 +30,6 @@ final class PeerCheck extends X509ExtendedTrustManager {
     static final PeerCheck ANY_KEY = new PeerCheck(chain -> {});
 
     private static final int URI_NAME = 6;
-    private static final Pattern NODE = Pattern.compile("mirach://[^/]+/node/.+");
 
     private interface Rule {
         void check(X509Certificate[] chain) throws CertificateException;
@@ -49,29 +53,66 @@ final class PeerCheck extends X509ExtendedTrustManager {
                 });
     }
 
-    /** Accepts the valid certificates that a CA has issued to nodes. */
-    static PeerCheck ofNodesOf(List<X509Certificate> authorities) {
-        X509TrustManager paths = pkix(authorities);
+    /**
+     * Accepts the valid certificates that a CA, or one that has replaced it, has issued to nodes.
+     *
+     * @param replaced runs when a node's certificate is from a later CA
+     */
+    static PeerCheck ofNodesOf(
+            List<X509Certificate> authorities, Optional<UUID> clusterId, Runnable replaced) {
+        List<X509Certificate> issuing = issuing(authorities);
+        List<PublicKey> keys = issuing.stream().map(X509Certificate::getPublicKey).toList();
+        X509TrustManager paths = pkix(issuing);
+        Pattern node =
+                Pattern.compile(
+                        "mirach://" + clusterId.map(UUID::toString).orElse("[^/]+") + "/node/.+");
         return new PeerCheck(
                 chain -> {
+                    List<String> names = uris(chain[0]);
+                    boolean direct = keys.stream().anyMatch(key -> Pem.isSignedBy(chain[0], key));
                     try {
-                        paths.checkServerTrusted(chain, "UNKNOWN");
+                        if (!direct
+                                && keys.stream()
+                                        .map(key -> Lineage.follow(key, names))
+                                        .anyMatch(key -> Pem.isSignedBy(chain[0], key))) {
+                            chain[0].checkValidity();
+                        } else {
+                            paths.checkServerTrusted(chain, "UNKNOWN");
+                        }
                     } catch (CertificateException e) {
                         throw new CertificateException(
                                 "its certificate has expired, or is not from the CA that is known here",
                                 e);
                     }
-                    Collection<List<?>> names = chain[0].getSubjectAlternativeNames();
-                    if (names == null
-                            || names.stream()
-                                    .noneMatch(
-                                            name ->
-                                                    name.get(0).equals(URI_NAME)
-                                                            && NODE.matcher((String) name.get(1))
-                                                                    .matches())) {
-                        throw new CertificateException("its certificate is not that of a node");
+                    if (names.stream().noneMatch(node.asMatchPredicate())) {
+                        throw new CertificateException(
+                                "its certificate is not that of a node of this cluster");
+                    }
+                    if (!direct) {
+                        replaced.run();
                     }
                 });
+    }
+
+    /** Without the CAs above an issuing one: they sign for other clusters too. */
+    private static List<X509Certificate> issuing(List<X509Certificate> authorities) {
+        return IntStream.range(0, authorities.size())
+                .filter(
+                        i ->
+                                i == 0
+                                        || !Pem.isSignedBy(
+                                                authorities.get(i - 1),
+                                                authorities.get(i).getPublicKey()))
+                .mapToObj(authorities::get)
+                .toList();
+    }
+
+    private static List<String> uris(X509Certificate certificate) throws CertificateException {
+        return Stream.ofNullable(certificate.getSubjectAlternativeNames())
+                .flatMap(Collection::stream)
+                .filter(name -> name.get(0).equals(URI_NAME))
+                .map(name -> (String) name.get(1))
+                .toList();
     }
 
     private static X509TrustManager pkix(List<X509Certificate> authorities) {

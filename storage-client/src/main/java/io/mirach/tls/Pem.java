@@ -107,6 +107,21 @@ public final class Pem {
         return List.copyOf(found);
     }
 
+    /** Whether it names a CA that a cluster has made itself. This proves nothing. */
+    public static boolean isOwnAuthority(X509Certificate certificate) {
+        return certificate.getSubjectX500Principal().getName().startsWith("CN=Mirach CA ");
+    }
+
+    /** Names cannot tell: a CA may keep its name when it changes its key. */
+    public static boolean isSignedBy(X509Certificate certificate, PublicKey issuer) {
+        try {
+            certificate.verify(issuer);
+            return true;
+        } catch (GeneralSecurityException another) {
+            return false;
+        }
+    }
+
     /** One of P-256, as {@link #newKey} makes them. */
     public static PrivateKey privateKey(String text) {
         try {

@@ -4,12 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mirach.model.trust.Sha256;
+import io.mirach.model.trust.Trust;
+import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.HttpEndpoint;
+import io.mirach.protocol.MirachException;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.Token;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,7 +34,10 @@ class ClusterChoiceTest {
     private void logIn() {
         choice(Map.of())
                 .login()
-                .keep(List.of("10.0.0.1:7480", "10.0.0.2:7480"), "no certificate", TOKEN);
+                .keep(
+                        List.of("10.0.0.1:7480", "10.0.0.2:7480"),
+                        new Trust(3, new UUID(1, 2), true, "no certificate", Map.of()),
+                        TOKEN);
     }
 
     @Test
@@ -80,5 +89,16 @@ class ClusterChoiceTest {
         assertThat(CliContext.homeOf(Map.of("HOME", "/job"), "/nonexistent")).hasToString("/job");
         assertThat(CliContext.homeOf(Map.of("HOME", ""), "/home/a")).hasToString("/home/a");
         assertThat(CliContext.homeOf(Map.of(), "?")).hasToString("/");
+    }
+
+    @Test
+    void rootOnANodeLearnsHowToGetPastALoginThatHasEnded() throws IOException {
+        Path socket = Files.createFile(home.resolve("admin.sock"));
+        MirachException refusal = new MirachException(ErrorCode.UNAUTHENTICATED, "expired");
+        assertThat(choice(Map.of()).explained(refusal, socket)).isSameAs(refusal);
+        logIn();
+        assertThat(choice(Map.of()).explained(refusal, socket).remedy())
+                .contains("mirach logout", "unix:" + socket);
+        assertThat(choice(Map.of(), "node:1").explained(refusal, socket)).isSameAs(refusal);
     }
 }

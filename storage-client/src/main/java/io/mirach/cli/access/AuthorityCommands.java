@@ -117,6 +117,7 @@ final class AuthorityCommands {
             AuthorityView before = new AccessClient(client).authority();
             AuthorityView next = new AccessClient(client).rotate(body());
             out.println("the CA is " + next.subject() + " now");
+            next.warnings().forEach(warning -> out.println("warning: " + warning));
             ClusterChoice choice = api.choice();
             if (choice.usesLogin()) {
                 // Both, until the nodes have their new certificates.
@@ -151,9 +152,7 @@ final class AuthorityCommands {
                                             "client "
                                                     + each.name()
                                                     + " needs 'mirach gateway client-cert' again"));
-            if (choice.usesLogin()
-                    && (key.isEmpty()
-                            || late.stream().noneMatch(each -> each.role() == Role.NODE))) {
+            if (choice.usesLogin()) {
                 choice.login().trust(next.pem());
             }
         }

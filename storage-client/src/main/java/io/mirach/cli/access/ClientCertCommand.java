@@ -38,7 +38,6 @@ import picocli.CommandLine.Spec;
         })
 final class ClientCertCommand implements Callable<Integer> {
     private static final String KEY = "client-key.pem";
-    private static final String CERTIFICATE = "client-cert.pem";
 
     @Spec CommandSpec spec;
 
@@ -66,11 +65,12 @@ final class ClientCertCommand implements Callable<Integer> {
         ClientView issued;
         try {
             PrivateFiles.makeFolder(folder);
+            ClientFolder files = new ClientFolder(folder);
+            files.requireOurs(cluster.authority().pem());
             issued =
                     cluster.certifyClient(
                             new ClientRequest(name, Pem.of(ownKey()), Optional.of(replace)));
-            PrivateFiles.replace(folder.resolve("ca-cert.pem"), issued.authority());
-            PrivateFiles.replace(folder.resolve(CERTIFICATE), issued.certificate());
+            files.keep(issued);
         } catch (IOException e) {
             throw new MirachException(
                     ErrorCode.INVALID_ARGUMENT, "cannot write to " + folder + ": " + e, e);

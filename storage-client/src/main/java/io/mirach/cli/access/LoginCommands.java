@@ -62,7 +62,7 @@ final class LoginCommands {
                                             Optional.empty()));
             login.keep(
                     joined.endpoints(),
-                    joined.trust().authority(),
+                    joined.trust(),
                     new Token(joined.trust().version(), secret));
             Grant grant = joined.grant();
             PrintWriter out = spec.commandLine().getOut();

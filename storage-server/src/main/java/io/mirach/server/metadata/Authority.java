@@ -1,20 +1,32 @@
 package io.mirach.server.metadata;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.trust.Sha256;
 import io.mirach.model.trust.Trust;
+import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 
 /**
  * The cluster's CA; all in PEM.
  *
  * @param certificates what clients trust, the issuing one first
  * @param chain what follows a machine's certificate in a handshake
+ * @param lineage from level 4 on; see {@link io.mirach.tls.Lineage}
  */
-public record Authority(String certificates, String chain, String privateKey) {
+public record Authority(
+        String certificates,
+        String chain,
+        String privateKey,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<List<String>> lineage) {
     public Authority {
         Objects.requireNonNull(certificates, "certificates");
         Objects.requireNonNull(chain, "chain");
         Objects.requireNonNull(privateKey, "privateKey");
+    }
+
+    public Authority(String certificates, String chain, String privateKey) {
+        this(certificates, chain, privateKey, Optional.empty());
     }
 
     /** Tells it from those before and after it. */

@@ -133,6 +133,13 @@ public sealed interface TrustCommand extends MetaCommand {
 
     record Rotate(Authority authority) implements TrustCommand {
         @Override
+        public int level() {
+            return authority.lineage().isPresent()
+                    ? ClusterLevel.CHECKS_AT_APPLY
+                    : ClusterLevel.TRUST;
+        }
+
+        @Override
         public Security change(Security before) {
             return before.with(authority);
         }

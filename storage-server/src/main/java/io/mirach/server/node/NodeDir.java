@@ -14,10 +14,15 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A data dir of this node, locked against other processes while it is open:
@@ -31,6 +36,7 @@ import java.util.stream.Stream;
  * </pre>
  */
 public final class NodeDir implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(NodeDir.class);
     private static final String IDENTITY_FILE = "mirach-dir.json";
     private static final String LOCK_FILE = "lock";
     private static final String SECURED_FILE = "secured";
@@ -46,25 +52,61 @@ public final class NodeDir implements AutoCloseable {
     }
 
     /**
-     * Opens a data dir, making the folder, for this user alone, if it is missing. Fails with
-     * INVALID_CONFIG or CONFLICT and says why.
+     * Opens a data dir, making the folder if it is missing, and closes it to other users. Fails
+     * with INVALID_CONFIG or CONFLICT and says why.
      */
     static NodeDir open(Path path, String nodeName) {
         try {
             // A link to a folder is one, too; Java 17 refuses to make what is there as a link.
             if (!Files.isDirectory(path)) {
                 Files.createDirectories(path);
-                Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rwx------"));
             }
             FileChannel lock = lock(path);
             try {
-                return new NodeDir(path, lock, readIdentity(path, nodeName));
+                NodeDir dir = new NodeDir(path, lock, readIdentity(path, nodeName));
+                dir.closeToOthers();
+                return dir;
             } catch (IOException | RuntimeException e) {
                 lock.close();
                 throw e;
             }
         } catch (IOException e) {
             throw unusable(path, e);
+        }
+    }
+
+    /**
+     * It holds all tenants' blocks and the CA's key. If the folder belongs to another user, or has
+     * folders of others, only the node's own parts are closed.
+     */
+    private void closeToOthers() throws IOException {
+        List<Path> parts = List.of(raftPath(), storePath());
+        try (Stream<Path> entries = Files.list(path)) {
+            if (entries.filter(Files::isDirectory)
+                            .allMatch(each -> parts.contains(each) || each.endsWith("lost+found"))
+                    && restrict(path)) {
+                return;
+            }
+        }
+        for (Path part : parts) {
+            if (identity.isEmpty() && !Files.isDirectory(part)) {
+                Files.createDirectory(part);
+            }
+            if (!restrict(part)) {
+                LOG.warn("other users may be able to read {}; next: chmod 700 {}", part, part);
+            }
+        }
+    }
+
+    private static boolean restrict(Path folder) {
+        try {
+            Set<PosixFilePermission> mode = new HashSet<>(Files.getPosixFilePermissions(folder));
+            if (mode.retainAll(PosixFilePermissions.fromString("rwx------"))) {
+                Files.setPosixFilePermissions(folder, mode);
+            }
+            return true;
+        } catch (IOException notOurs) {
+            return false;
         }
     }
 

@@ -7,6 +7,7 @@ import io.mirach.model.trust.Trust;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.metadata.Authority;
+import io.mirach.tls.Lineage;
 import io.mirach.tls.Pem;
 import java.io.IOException;
 import java.io.StringReader;
@@ -18,7 +19,6 @@ import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
-import java.security.interfaces.RSAKey;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.time.Duration;
 import java.time.Instant;
@@ -28,6 +28,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import org.bouncycastle.asn1.ASN1OctetString;
 import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
@@ -59,6 +60,10 @@ public final class Certificates {
     private static final Duration LIFE = Duration.ofDays(90);
     // Nothing renews it by itself.
     private static final Duration CLIENT_LIFE = Duration.ofDays(730);
+    // A link is shown for LIFE. It lasts longer, since NBD clients keep it: see trustedByClient.
+    private static final Duration LINK_SPARE = LIFE.plus(CLIENT_LIFE);
+    // Newer Javas accept eight certificates from a client, and one is the machine's own.
+    private static final int MAX_LINKS = 7;
     // Clocks differ.
     private static final Duration BACKDATED = Duration.ofHours(1);
     private static final int SERIAL_BITS = 127;
@@ -82,17 +87,114 @@ public final class Certificates {
         List<X509Certificate> chain = new ArrayList<>();
         before.ifPresent(
                 old -> {
-                    chain.add(authority(name, key.getPublic(), Signer.of(old), now, LIFE));
-                    Pem.certificates(old.chain()).stream()
-                            .filter(link -> link.getNotAfter().toInstant().isAfter(now))
-                            .limit(4)
-                            .forEach(chain::add);
+                    chain.add(
+                            authority(
+                                    name,
+                                    key.getPublic(),
+                                    Signer.of(old),
+                                    now,
+                                    LIFE.plus(LINK_SPARE)));
+                    shown(old, now).stream().limit(MAX_LINKS - 1).forEach(chain::add);
                 });
         Signer itself = new Signer(name, key.getPublic(), key.getPrivate());
         return new Authority(
                 Pem.of(authority(name, key.getPublic(), itself, now, CA_LIFE)),
                 Pem.of(chain),
                 Pem.of(key.getPrivate()));
+    }
+
+    /** What follows a certificate that is issued now. */
+    private static List<X509Certificate> shown(Authority authority, Instant now) {
+        return Pem.certificates(authority.chain()).stream()
+                .takeWhile(link -> shownUntil(link).isAfter(now))
+                .toList();
+    }
+
+    private static Instant shownUntil(X509Certificate link) {
+        Instant end = link.getNotAfter().toInstant();
+        Instant early = end.minus(LINK_SPARE);
+        // Links of older releases have no time to spare.
+        return Pem.isOwnAuthority(link) && early.isAfter(link.getNotBefore().toInstant())
+                ? early
+                : end;
+    }
+
+    /** The next CA with one more step of the {@link Lineage}. Needs level 4. */
+    public static Authority succeeding(UUID clusterId, Authority old, Authority next) {
+        List<String> steps = new ArrayList<>(old.lineage().orElse(List.of()));
+        if (!keyOf(old).equals(keyOf(next))) {
+            steps.add(Lineage.step(clusterId, privateKey(old.privateKey()), keyOf(next)));
+        }
+        return new Authority(
+                next.certificates(),
+                next.chain(),
+                next.privateKey(),
+                Optional.of(
+                        steps.stream()
+                                .skip(Math.max(0, steps.size() - Lineage.MAX_STEPS))
+                                .toList()));
+    }
+
+    private static PublicKey keyOf(Authority authority) {
+        return Pem.certificates(authority.certificates()).get(0).getPublicKey();
+    }
+
+    /** Whom a rotation locks out, for people. */
+    public static List<String> warnings(Authority old, Authority next, Instant now) {
+        if (keyOf(old).equals(keyOf(next))) {
+            return List.of();
+        }
+        String others =
+                next.lineage().isPresent() ? "curl, Prometheus and NBD clients" : "programs";
+        if (next.chain().equals(next.certificates())) {
+            String root = others + " need your root at once";
+            return next.lineage().isPresent()
+                    ? List.of(root)
+                    : List.of(
+                            root, "other users must log in again, and MIRACH_CA needs the new CA");
+        }
+        List<X509Certificate> links = shown(next, now);
+        List<String> warnings = new ArrayList<>();
+        // As many CAs lie below a link as come before it.
+        IntStream.range(0, links.size())
+                .filter(i -> links.get(i).getBasicConstraints() < i)
+                .findFirst()
+                .ifPresent(
+                        i ->
+                                warnings.add(
+                                        links.get(i).getSubjectX500Principal().getName()
+                                                + " allows no further CA below it: "
+                                                + others
+                                                + " that rely on it need the new CA at once"));
+        if (shown(old, now).size() >= MAX_LINKS) {
+            warnings.add(
+                    "a handshake carries "
+                            + MAX_LINKS
+                            + " CAs: "
+                            + others
+                            + " that know an older one need the new CA at once");
+        }
+        return warnings;
+    }
+
+    /**
+     * What an NBD client is to trust, in PEM: the CA, and the link that has the CA's key. GnuTLS
+     * ends a chain only at a certificate that it has byte for byte; else it asks for the oldest CA.
+     * QEMU refuses a file in which any certificate has expired.
+     */
+    public static String trustedByClient(Authority authority, Instant now) {
+        List<X509Certificate> own = Pem.certificates(authority.certificates());
+        return authority.certificates()
+                + Pem.of(
+                        Pem.certificates(authority.chain()).stream()
+                                .limit(1)
+                                .filter(link -> !own.contains(link))
+                                .filter(
+                                        link ->
+                                                link.getNotAfter()
+                                                        .toInstant()
+                                                        .isAfter(now.plus(CLIENT_LIFE)))
+                                .toList());
     }
 
     /** An issuing CA of the operator's. Fails with INVALID_ARGUMENT if it could not issue. */
@@ -181,6 +283,11 @@ public final class Certificates {
                                                 : GeneralName.dNSName,
                                         host))
                 .forEach(names::add);
+        if (grant.role() == Role.NODE) {
+            for (String step : authority.lineage().orElse(List.of())) {
+                names.add(new GeneralName(GeneralName.uniformResourceIdentifier, step));
+            }
+        }
         // No host name there: clients that find none among the other names would take it for one.
         X500Name subject = name(grant.role().word() + " " + grant.name(), clusterId.toString());
         X509Certificate issued =
@@ -214,11 +321,7 @@ public final class Certificates {
                                                 false,
                                                 new GeneralNames(
                                                         names.toArray(GeneralName[]::new))));
-        return Pem.of(issued)
-                + Pem.of(
-                        Pem.certificates(authority.chain()).stream()
-                                .filter(link -> link.getNotAfter().toInstant().isAfter(now))
-                                .toList());
+        return Pem.of(issued) + Pem.of(shown(authority, now));
     }
 
     /** Carries a node's key in handshakes until a CA has signed for it. In PEM. */
@@ -297,7 +400,7 @@ public final class Certificates {
                             Extension.authorityKeyIdentifier,
                             false,
                             new AuthorityKeyIdentifier(signer.keyId().getKeyIdentifier()));
-            String algorithm = signer.key() instanceof RSAKey ? "SHA256withRSA" : "SHA256withECDSA";
+            String algorithm = Lineage.algorithm(signer.key());
             return new JcaX509CertificateConverter()
                     .getCertificate(
                             builder.build(

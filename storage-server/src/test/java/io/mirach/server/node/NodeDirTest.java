@@ -133,4 +133,26 @@ class NodeDirTest {
                     .isEqualTo(PosixFilePermissions.fromString("rwx------"));
         }
     }
+
+    @Test
+    void aMountedDiskIsClosedToOtherUsers() throws IOException {
+        Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
+        Files.createDirectory(folder.resolve("lost+found"));
+        NodeDir.open(folder, "node-1").close();
+        assertThat(modeOf(folder)).isEqualTo("rwx------");
+    }
+
+    @Test
+    void inASharedFolderOnlyTheNodesPartsAreClosed() throws IOException {
+        Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
+        Files.createDirectory(folder.resolve("www"));
+        NodeDir.open(folder, "node-1").close();
+        assertThat(modeOf(folder)).isEqualTo("rwxr-xr-x");
+        assertThat(modeOf(folder.resolve("raft"))).isEqualTo("rwx------");
+        assertThat(modeOf(folder.resolve("store"))).isEqualTo("rwx------");
+    }
+
+    private static String modeOf(Path path) throws IOException {
+        return PosixFilePermissions.toString(Files.getPosixFilePermissions(path));
+    }
 }

@@ -16,6 +16,9 @@ import io.mirach.admin.access.AuthorityView;
 import io.mirach.admin.access.GrantRequest;
 import io.mirach.admin.access.NodeJoinRequest;
 import io.mirach.admin.access.RotateRequest;
+import io.mirach.cli.CliClock;
+import io.mirach.cli.CliContext;
+import io.mirach.cli.MirachCli;
 import io.mirach.client.AttachedVolume;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.model.Attachment;
@@ -43,12 +46,14 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.security.PublicKey;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -86,6 +91,7 @@ class KeysIT {
             aNodeThatLostItsStateDirStaysClosedUntilItJoinsAgain();
             aNodeJoinsWhileAnotherIsAway();
             theAuditLogIsOneChainAndSyslogCatchesUp(syslogPort);
+            loginsAndClientFoldersFollowTheOperatorsCas();
             assertThat(read(volume, 0)).isEqualTo(1);
             assertThat(cluster.nodes.failures).isEmpty();
         }
@@ -372,6 +378,48 @@ class KeysIT {
                     }
                 }
             }
+        }
+    }
+
+    private int mirach(String... words) {
+        return MirachCli.commandLine(
+                        new CliContext(Map.of(), folder, false, CliClock.system()),
+                        MirachCli.installed())
+                .execute(words);
+    }
+
+    private void loginsAndClientFoldersFollowTheOperatorsCas() throws Exception {
+        assertThat(
+                        mirach(
+                                "login",
+                                cluster.access().invite(GrantRequest.of(Role.ADMIN, "bob")).code()))
+                .isZero();
+        Path pki = Files.createDirectory(folder.resolve("pki"));
+        String[] certify = {"gateway", "client-cert", "host7", "--dir", pki.toString()};
+        String site = OperatorsCa.root().chain();
+        Path trusted = Files.writeString(pki.resolve("ca-cert.pem"), site);
+        assertThat(mirach(certify)).isNotZero();
+        assertThat(trusted).hasContent(site);
+        Files.delete(trusted);
+        assertThat(mirach(certify)).isZero();
+        Files.writeString(trusted, site, StandardOpenOption.APPEND);
+
+        OperatorsCa root = OperatorsCa.root();
+        for (Authority next : List.of(root.issuing(), root.issuing())) {
+            cluster.access()
+                    .rotate(
+                            new RotateRequest(
+                                    Optional.of(next.certificates()),
+                                    Optional.of(next.privateKey())));
+            for (int node = 0; node < 4; node++) {
+                Path stateDir = cluster.stateDir(node);
+                await().atMost(SOON)
+                        .until(() -> Pem.of(Keyring.open(stateDir).chain()).endsWith(next.chain()));
+            }
+            assertThat(mirach(certify)).isZero();
+            assertThat(folder.resolve(".config/mirach/login/ca.pem"))
+                    .hasContent(next.certificates());
+            assertThat(trusted).hasContent(next.certificates() + site);
         }
     }
 }

@@ -11,6 +11,7 @@ import io.mirach.admin.access.JoinRequest;
 import io.mirach.admin.access.JoinView;
 import io.mirach.admin.access.RotateRequest;
 import io.mirach.admin.access.TokenView;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.StorageNode;
 import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Role;
@@ -21,6 +22,7 @@ import io.mirach.protocol.MirachException;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.admin.node.NodeAdmin;
 import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.metadata.Authority;
 import io.mirach.server.metadata.Invitation;
 import io.mirach.server.metadata.Security;
 import io.mirach.server.metadata.TrustCommand;
@@ -34,12 +36,14 @@ import java.security.PublicKey;
 import java.security.cert.CertificateEncodingException;
 import java.security.cert.X509Certificate;
 import java.time.Clock;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.stream.Stream;
 
 /** The admin API's part about codes, tokens, keys and the CA, on the meta leader. Blocks. */
@@ -139,7 +143,8 @@ public final class GrantAdmin {
                         clock.instant());
         leader.change(TrustService.certified(security, digest, chain));
         return new ClientView(
-                Pem.of(Pem.certificates(chain).get(0)), security.authority().certificates());
+                Pem.of(Pem.certificates(chain).get(0)),
+                Certificates.trustedByClient(security.authority(), clock.instant()));
     }
 
     public JoinView redeem(JoinRequest request) {
@@ -257,14 +262,19 @@ public final class GrantAdmin {
     }
 
     public AuthorityView authority() {
-        String pem = leader.security().authority().certificates();
+        return view(leader.security().authority(), List.of());
+    }
+
+    private static AuthorityView view(Authority authority, List<String> warnings) {
+        String pem = authority.certificates();
         X509Certificate issuing = Pem.certificates(pem).get(0);
         try {
             return new AuthorityView(
                     issuing.getSubjectX500Principal().getName(),
                     Sha256.of(issuing.getEncoded()),
                     issuing.getNotAfter().toInstant().toEpochMilli(),
-                    pem);
+                    pem,
+                    warnings);
         } catch (CertificateEncodingException e) {
             throw new IllegalStateException("it was read from these bytes", e);
         }
@@ -273,17 +283,20 @@ public final class GrantAdmin {
     /** Machines trust keys, so nothing waits for them: each fetches a new certificate by itself. */
     public AuthorityView rotate(RotateRequest request) {
         Security security = leader.security();
-        leader.changeTrust(
-                new TrustCommand.Rotate(
-                        request.certificates().isPresent()
-                                ? Certificates.imported(
-                                        request.certificates().get(),
-                                        request.privateKey().orElseThrow(),
-                                        clock.instant())
-                                : Certificates.newAuthority(
-                                        security.trust().clusterId(),
-                                        Optional.of(security.authority()),
-                                        clock.instant())));
-        return authority();
+        Authority old = security.authority();
+        UUID clusterId = security.trust().clusterId();
+        Instant now = clock.instant();
+        Authority next =
+                request.certificates().isPresent()
+                        ? Certificates.imported(
+                                request.certificates().get(),
+                                request.privateKey().orElseThrow(),
+                                now)
+                        : Certificates.newAuthority(clusterId, Optional.of(old), now);
+        if (leader.level().inForce() >= ClusterLevel.CHECKS_AT_APPLY) {
+            next = Certificates.succeeding(clusterId, old, next);
+        }
+        leader.changeTrust(new TrustCommand.Rotate(next));
+        return view(next, Certificates.warnings(old, next, now));
     }
 }

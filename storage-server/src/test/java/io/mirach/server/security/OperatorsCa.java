@@ -1,0 +1,58 @@
+package io.mirach.server.security;
+
+import io.mirach.server.metadata.Authority;
+import io.mirach.tls.Pem;
+import java.math.BigInteger;
+import java.security.KeyPair;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Date;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.cert.X509v3CertificateBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+
+/** A CA of an operator's own PKI, with the certificates above it. */
+record OperatorsCa(X500Name name, KeyPair key, String chain) {
+    static OperatorsCa root() throws Exception {
+        OperatorsCa bare = new OperatorsCa(new X500Name("CN=root"), Pem.newKey(), "");
+        return bare.sign(bare.name, bare.key, 1);
+    }
+
+    /** All have one name, and may sign no further CA. */
+    Authority issuing() throws Exception {
+        return issuing(Pem.newKey());
+    }
+
+    Authority issuing(KeyPair own) throws Exception {
+        return Certificates.imported(
+                sign(new X500Name("CN=issuing"), own, 0).chain,
+                Pem.of(own.getPrivate()),
+                Instant.now());
+    }
+
+    private OperatorsCa sign(X500Name subject, KeyPair own, int pathLength) throws Exception {
+        Instant now = Instant.now();
+        X509v3CertificateBuilder builder =
+                new JcaX509v3CertificateBuilder(
+                                name,
+                                BigInteger.ONE,
+                                Date.from(now.minusSeconds(60)),
+                                Date.from(now.plus(Duration.ofDays(400))),
+                                subject,
+                                own.getPublic())
+                        .addExtension(
+                                Extension.basicConstraints, true, new BasicConstraints(pathLength));
+        X509Certificate signed =
+                new JcaX509CertificateConverter()
+                        .getCertificate(
+                                builder.build(
+                                        new JcaContentSignerBuilder("SHA256withECDSA")
+                                                .build(key.getPrivate())));
+        return new OperatorsCa(subject, own, Pem.of(signed) + chain);
+    }
+}
