@@ -222,8 +222,13 @@ final class ApiRoutes {
         AdminServer.Membership member = member();
         if (member.admin().leads()) {
             RequestLevel.require(request, member.admin()::level);
-            handler.carryOut(
-                    member.admin().as(ApiCallers.of(request), ApiCallers.action(request)), request);
+            ClusterAdmin admin =
+                    member.admin().as(ApiCallers.of(request), ApiCallers.action(request));
+            try {
+                handler.carryOut(admin, request);
+            } catch (MirachException e) {
+                throw admin.outcomeOf(e);
+            }
         } else if (request.header(LeaderForwarding.HOP_HEADER) != null) {
             throw MirachException.notLeader(Optional.empty());
         } else {

@@ -3,6 +3,7 @@ package io.mirach.server.admin;
 import io.mirach.admin.ClusterView;
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.model.trust.Caller;
+import io.mirach.protocol.MirachException;
 import io.mirach.server.admin.access.AuditAdmin;
 import io.mirach.server.admin.access.ClosingAdmin;
 import io.mirach.server.admin.access.GrantAdmin;
@@ -110,6 +111,11 @@ public final class ClusterAdmin {
         return leader.level().inForce();
     }
 
+    /** See {@link MetaLeader#outcomeOf}. */
+    MirachException outcomeOf(MirachException failure) {
+        return leader.outcomeOf(failure);
+    }
+
     boolean leads() {
         return leader.isThisNode();
     }
@@ -160,7 +166,13 @@ public final class ClusterAdmin {
     }
 
     CloneAdmin cloneAdmin() {
-        return new CloneAdmin(leader, creations(), volumeAdmin(), snapshotAdmin(), parts.clock());
+        return new CloneAdmin(
+                leader,
+                creations(),
+                volumeAdmin(),
+                snapshotAdmin(),
+                parts.blockQueries(),
+                parts.clock());
     }
 
     TrashAdmin trashAdmin() {

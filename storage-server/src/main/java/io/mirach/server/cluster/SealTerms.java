@@ -3,6 +3,7 @@ package io.mirach.server.cluster;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Sealing;
 import io.mirach.model.Volume;
+import io.mirach.server.metadata.Cuts;
 import io.mirach.server.placement.Step;
 import io.mirach.server.placement.VolumeStep;
 import java.time.Duration;
@@ -52,18 +53,13 @@ public final class SealTerms {
                             long since =
                                     sealingSinceNanos.computeIfAbsent(
                                             sealing.snapshot(), id -> now);
-                            if (isBeingTaken(volume, sealing)
-                                    && now - since > limit(volume, sealing).toNanos()) {
+                            if (now - since > limit(volume, sealing).toNanos()
+                                    && Cuts.isUnderWay(image, volume)) {
                                 steps.add(new VolumeStep.AbortSnapshot(volume, sealing));
                             }
                         });
         sealingSinceNanos.keySet().retainAll(current);
         return steps;
-    }
-
-    /** A rollback is not given up: the state before it is nobody's any more. */
-    private static boolean isBeingTaken(Volume volume, Sealing sealing) {
-        return sealing.base().isEmpty() && volume.snapshotBeingTaken().isPresent();
     }
 
     private static Duration limit(Volume volume, Sealing sealing) {

@@ -26,9 +26,53 @@ final class CloneChanges {
         Optional<MetaTransition> refusal =
                 SnapshotChanges.notAvailable(state, parent, command.parent())
                         .or(() -> RetentionChanges.notReady(state, parent, command.snapshot()));
+        return refusal.orElseGet(() -> onSnapshot(state, image, command));
+    }
+
+    static MetaTransition createOfHead(
+            MetaState state, ClusterImage image, VolumeCommand.CloneHead command) {
+        Volume parent = image.volumes().get(command.parent());
+        Optional<MetaTransition> refusal =
+                SnapshotChanges.notAvailable(state, parent, command.parent());
         if (refusal.isPresent()) {
             return refusal.get();
         }
+        MetaTransition taken =
+                Cuts.sharedByClones(image, parent)
+                        .filter(
+                                shared ->
+                                        command.recent().stream()
+                                                .anyMatch(r -> r.includes(shared, parent.head())))
+                        .map(
+                                shared ->
+                                        MetaTransition.to(
+                                                state, image, state.counters(), shared.id()))
+                        .orElseGet(
+                                () ->
+                                        SnapshotChanges.createHidden(
+                                                state, image, parent, command.createdAtMs()));
+        if (taken.reply().code() != ErrorCode.OK) {
+            return taken;
+        }
+        MetaTransition cloned =
+                onSnapshot(
+                        taken.next(),
+                        taken.next().image().orElseThrow(),
+                        new VolumeCommand.CloneVolume(
+                                parent.id(),
+                                taken.reply().id(),
+                                false,
+                                command.name(),
+                                command.sizeBytes().orElse(parent.sizeBytes()),
+                                command.createdAtMs()));
+        return cloned.reply().code() == ErrorCode.OK
+                ? cloned
+                : MetaTransition.refuse(state, cloned.reply().code(), cloned.reply().detail());
+    }
+
+    private static MetaTransition onSnapshot(
+            MetaState state, ClusterImage image, VolumeCommand.CloneVolume command) {
+        Volume parent = image.volumes().get(command.parent());
         Snapshot snapshot = parent.snapshot(command.snapshot()).orElseThrow();
         if (image.volumeNamed(command.name()).isPresent()) {
             return VolumeChanges.exists(state, command.name());

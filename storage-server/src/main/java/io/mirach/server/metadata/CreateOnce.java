@@ -1,11 +1,14 @@
 package io.mirach.server.metadata;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.protocol.ErrorCode;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
@@ -14,8 +17,14 @@ import java.util.regex.Pattern;
  *
  * @param request see {@link Receipt#request}
  * @param receiptsKept how many stay; the oldest go
+ * @param kind see {@link Receipt#kind}
  */
-public record CreateOnce(String key, String request, int receiptsKept, MetaCommand creation)
+public record CreateOnce(
+        String key,
+        String request,
+        int receiptsKept,
+        MetaCommand creation,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Receipt.Kind> kind)
         implements MetaCommand {
     private static final Pattern KEY = Pattern.compile("[ -~]{1,255}");
 
@@ -26,7 +35,7 @@ public record CreateOnce(String key, String request, int receiptsKept, MetaComma
 
     @Override
     public int level() {
-        return Math.max(1, creation.level());
+        return Math.max(kind.isPresent() ? ClusterLevel.CHECKS_AT_APPLY : 1, creation.level());
     }
 
     @Override
@@ -45,7 +54,7 @@ public record CreateOnce(String key, String request, int receiptsKept, MetaComma
             return created;
         }
         Map<String, Receipt> receipts = new HashMap<>(state.receipts());
-        receipts.put(key, new Receipt(request, reply.id(), reply.mapVersion()));
+        receipts.put(key, new Receipt(request, reply.id(), reply.mapVersion(), kind));
         Comparator<String> byAge =
                 Comparator.<String>comparingLong(each -> receipts.get(each).mapVersion())
                         .thenComparing(Comparator.naturalOrder());

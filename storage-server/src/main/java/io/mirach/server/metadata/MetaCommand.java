@@ -62,6 +62,7 @@ import io.mirach.model.ClusterImage;
             name = "snapshots-forgotten"),
     @JsonSubTypes.Type(value = SnapshotCommand.ProtectSnapshot.class, name = "protect-snapshot"),
     @JsonSubTypes.Type(value = VolumeCommand.CloneVolume.class, name = "clone-volume"),
+    @JsonSubTypes.Type(value = VolumeCommand.CloneHead.class, name = "clone-head"),
     @JsonSubTypes.Type(value = VolumeCommand.FlattenVolume.class, name = "flatten-volume"),
     @JsonSubTypes.Type(value = VolumeCommand.VolumeFlattened.class, name = "volume-flattened"),
     @JsonSubTypes.Type(value = AccessCommand.Attach.class, name = "attach"),
@@ -85,6 +86,7 @@ import io.mirach.model.ClusterImage;
             value = SnapshotCommand.DeleteSnapshotDeferred.class,
             name = "delete-snapshot-deferred"),
     @JsonSubTypes.Type(value = CreateOnce.class, name = "create-once"),
+    @JsonSubTypes.Type(value = AllOf.class, name = "all-of"),
     @JsonSubTypes.Type(value = TrustCommand.Secure.class, name = "secure"),
     @JsonSubTypes.Type(value = TrustCommand.SetClosed.class, name = "set-closed"),
     @JsonSubTypes.Type(value = TrustCommand.Invite.class, name = "invite"),
@@ -101,6 +103,7 @@ import io.mirach.model.ClusterImage;
 })
 public sealed interface MetaCommand
         permits NodeCommand,
+                AllOf,
                 GroupCommand,
                 VolumeCommand,
                 SnapshotCommand,

@@ -3,6 +3,8 @@ package io.mirach.server.metadata;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.trust.Role;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -90,6 +92,14 @@ public record MetaState(
 
     MetaState with(Map<String, Receipt> next) {
         return new MetaState(image, counters, level, next, security, audit);
+    }
+
+    MetaState withoutReceipt(Receipt.Kind kind, long id) {
+        Map<String, Receipt> left = new HashMap<>(receipts);
+        return left.values()
+                        .removeIf(each -> each.id() == id && each.kind().equals(Optional.of(kind)))
+                ? with(Collections.unmodifiableMap(left))
+                : this;
     }
 
     long version() {

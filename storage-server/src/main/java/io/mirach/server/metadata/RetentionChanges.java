@@ -121,6 +121,36 @@ final class RetentionChanges {
                                 "mirach snapshot protect " + name(volume, snapshot) + " --off"));
     }
 
+    /** TOO_MANY_SNAPSHOTS if no further one fits. */
+    static Optional<MetaTransition> tooMany(MetaState state, Volume volume) {
+        int count = volume.snapshots().size();
+        if (count < Snapshot.MAX_PER_VOLUME) {
+            return Optional.empty();
+        }
+        String detail =
+                "volume "
+                        + volume.name()
+                        + " has "
+                        + count
+                        + " layers of snapshots, the most that there may be";
+        long forClones =
+                state.image()
+                        .orElseThrow()
+                        .clonesOf(volume.id())
+                        .map(clone -> clone.origin().orElseThrow().snapshot())
+                        .distinct()
+                        .filter(id -> volume.snapshot(id).filter(Snapshot::visible).isEmpty())
+                        .count();
+        return Optional.of(
+                forClones == 0
+                        ? MetaTransition.refuse(state, ErrorCode.TOO_MANY_SNAPSHOTS, detail)
+                        : MetaTransition.refuse(
+                                state,
+                                ErrorCode.TOO_MANY_SNAPSHOTS,
+                                detail + "; " + forClones + " are not listed, and stay for clones",
+                                "flatten clones or delete them for good; many clones of one snapshot need only one layer"));
+    }
+
     private static String locked(Volume volume, Snapshot snapshot) {
         return "snapshot "
                 + name(volume, snapshot)

@@ -38,6 +38,8 @@ final class SnapshotChanges {
     /** Nobody sees it. */
     private static final String ROLLED_BACK = "rolled-back";
 
+    private static final String FOR_CLONES = "for-clones";
+
     private SnapshotChanges() {}
 
     static MetaTransition create(
@@ -49,15 +51,29 @@ final class SnapshotChanges {
         if (refusal.isPresent()) {
             return refusal.get();
         }
-        LayerId newHead = new LayerId(state.counters().nextLayer());
         Snapshot snapshot =
                 snapshotOfHead(
                         volume, command.name(), Snapshot.State.SEALING, command.createdAtMs());
+        return cutting(
+                state, image, volume, command.scheduled() ? snapshot.bySchedule() : snapshot);
+    }
+
+    /** One that users never see, and that stays while clones rest on it. */
+    static MetaTransition createHidden(
+            MetaState state, ClusterImage image, Volume volume, long atMs) {
+        Snapshot hidden = snapshotOfHead(volume, FOR_CLONES, Snapshot.State.DROPPED, atMs);
+        return refusal(state, volume, Optional.empty())
+                .orElseGet(() -> cutting(state, image, volume, hidden));
+    }
+
+    private static MetaTransition cutting(
+            MetaState state, ClusterImage image, Volume volume, Snapshot snapshot) {
+        LayerId newHead = new LayerId(state.counters().nextLayer());
         return taking(
                 state,
                 image,
                 volume,
-                command.scheduled() ? snapshot.bySchedule() : snapshot,
+                snapshot,
                 mayWriteTogether(image.accessTo(volume.id())) ? volume.head() : newHead,
                 Optional.empty());
     }
@@ -238,7 +254,7 @@ final class SnapshotChanges {
                     volume.snapshot(volume.sealing().get().snapshot())
                             .map(s -> s.visible() ? "snapshot '" + s.name() + "'" : "")
                             .filter(text -> !text.isEmpty())
-                            .orElse("a snapshot that was given up, or of a rollback");
+                            .orElse("a clone, a rollback, or a snapshot that was given up");
             return Optional.of(
                     MetaTransition.refuse(
                             state,
@@ -250,18 +266,7 @@ final class SnapshotChanges {
                             "repeat the command; if it stays so, a placement group does not"
                                     + " answer: see 'mirach status'"));
         }
-        if (volume.snapshots().size() >= Snapshot.MAX_PER_VOLUME) {
-            return Optional.of(
-                    MetaTransition.refuse(
-                            state,
-                            ErrorCode.TOO_MANY_SNAPSHOTS,
-                            "volume "
-                                    + volume.name()
-                                    + " has "
-                                    + volume.snapshots().size()
-                                    + " layers of snapshots, the most that there may be"));
-        }
-        return Optional.empty();
+        return RetentionChanges.tooMany(state, volume);
     }
 
     /**
@@ -282,7 +287,8 @@ final class SnapshotChanges {
             MetaState state, Volume volume, VolumeAccess after) {
         boolean cutting =
                 volume.sealing().filter(s -> s.newHead().equals(volume.head())).isPresent()
-                        && volume.snapshotBeingTaken().isPresent();
+                        && (volume.snapshotBeingTaken().isPresent()
+                                || Cuts.isUnderWay(state.image().orElseThrow(), volume));
         boolean together =
                 after.held().map(Attachment::mode).filter(Attachment.Mode::writes).count() > 1;
         return cutting && together
@@ -377,23 +383,27 @@ final class SnapshotChanges {
 
     /**
      * Opens the new head, and those of the same set. The seals that are missing have yet to come.
+     * Clones that waited for the snapshot go with it, and so do the receipts: the requests may be
+     * repeated.
      */
     static MetaTransition abort(
             MetaState state, ClusterImage image, SnapshotCommand.AbortSnapshot command) {
         Volume volume = image.volumes().get(command.volume());
-        // A rollback is not given up: the state before it is nobody's any more.
-        boolean mayGiveUp =
-                isSealing(volume, command.snapshot())
-                        && volume.snapshotBeingTaken().isPresent()
-                        && volume.sealing().orElseThrow().base().isEmpty();
-        if (!mayGiveUp) {
+        if (!isSealing(volume, command.snapshot()) || !Cuts.isUnderWay(image, volume)) {
             return MetaTransition.unchanged(state);
         }
         List<Volume> together =
                 volume.setBeingTaken().map(image::volumesOfSetBeingTaken).orElse(List.of(volume));
-        return MetaTransition.to(
-                state,
-                ImageEdit.put(image, together.stream().map(SnapshotChanges::givenUp).toList()));
+        List<Volume> changed =
+                new ArrayList<>(together.stream().map(SnapshotChanges::givenUp).toList());
+        MetaState next =
+                state.withoutReceipt(
+                        Receipt.Kind.SNAPSHOT, volume.setBeingTaken().orElse(command.snapshot()));
+        for (Volume clone : Cuts.waitingClones(image, volume)) {
+            changed.add(clone.inState(Volume.State.DELETING));
+            next = next.withoutReceipt(Receipt.Kind.VOLUME, clone.id().value());
+        }
+        return MetaTransition.to(next, ImageEdit.put(image, changed));
     }
 
     private static boolean isSealing(Volume volume, long snapshot) {

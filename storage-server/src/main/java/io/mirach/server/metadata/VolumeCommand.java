@@ -3,8 +3,10 @@ package io.mirach.server.metadata;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.IoLimitsChange;
+import io.mirach.model.LayerId;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Project;
+import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeLabels;
@@ -250,6 +252,43 @@ public sealed interface VolumeCommand extends MetaCommand {
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return ProjectChanges.withinQuota(state, CloneChanges.create(state, image, this));
+        }
+    }
+
+    /**
+     * Makes a volume that begins as another one is now, and the hidden snapshot that it rests on.
+     * Reply: the volume's id.
+     *
+     * @param sizeBytes empty for the parent's
+     * @param recent which snapshots it may share with other clones; empty for none
+     */
+    record CloneHead(
+            VolumeId parent,
+            Optional<Recent> recent,
+            String name,
+            Optional<Long> sizeBytes,
+            long createdAtMs)
+            implements VolumeCommand {
+        /**
+         * The snapshots that hold all that was written before the request.
+         *
+         * @param from the lowest id
+         * @param whileHead only as long as this is the head, since it was found empty
+         */
+        public record Recent(long from, Optional<LayerId> whileHead) {
+            boolean includes(Snapshot snapshot, LayerId head) {
+                return snapshot.id() >= from && whileHead.orElse(head).equals(head);
+            }
+        }
+
+        @Override
+        public int level() {
+            return ClusterLevel.CHECKS_AT_APPLY;
+        }
+
+        @Override
+        public MetaTransition apply(MetaState state, ClusterImage image) {
+            return ProjectChanges.withinQuota(state, CloneChanges.createOfHead(state, image, this));
         }
     }
 

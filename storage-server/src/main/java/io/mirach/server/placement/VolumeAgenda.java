@@ -103,6 +103,11 @@ public final class VolumeAgenda {
             }
             if (!before.map(Volume::state).equals(after.map(Volume::state))) {
                 newer.clonesOf(id).map(Volume::id).forEach(concerned::add);
+            } else if (before.flatMap(Volume::sealing).isPresent()) {
+                newer.clonesOf(id)
+                        .filter(clone -> clone.state() == Volume.State.CREATING)
+                        .map(Volume::id)
+                        .forEach(concerned::add);
             }
         }
         return concerned;

@@ -3,6 +3,7 @@ package io.mirach.server.placement;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Migration;
 import io.mirach.model.Origin;
+import io.mirach.model.Sealing;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
 import java.util.ArrayList;
@@ -59,9 +60,13 @@ final class VolumePlan {
 
     /** What a clone rests on has to be known before it, also to a group that was recovered. */
     private static boolean knowsOrigin(ClusterImage image, Volume volume) {
+        Optional<Long> snapshot = volume.origin().map(Origin::snapshot);
         return volume.origin()
                 .map(origin -> image.volumes().get(origin.volume()))
-                .filter(parent -> parent.state() == Volume.State.CREATING)
+                .filter(
+                        parent ->
+                                parent.state() == Volume.State.CREATING
+                                        || parent.sealing().map(Sealing::snapshot).equals(snapshot))
                 .isEmpty();
     }
 

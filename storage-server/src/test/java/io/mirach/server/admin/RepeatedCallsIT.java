@@ -27,6 +27,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntSupplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -231,6 +233,63 @@ class RepeatedCallsIT {
                                         .volumes()
                                         .containsKey(parent));
         assertThat(firstLong(child)).isEqualTo(42);
+    }
+
+    @Test
+    void clonesOfOneVolumeGoSideBySideAndShareASnapshotUntilItIsWritten() throws Exception {
+        create("image");
+        MirachClient client = cluster.client("cloning");
+        AttachedVolume image = client.attach("image", Attachment.Mode.READ_WRITE).join();
+        IntSupplier layers =
+                () ->
+                        client.newestImage(MapScope.TOPOLOGY)
+                                .join()
+                                .volumeNamed("image")
+                                .orElseThrow()
+                                .snapshots()
+                                .size();
+        image.write(0, Unpooled.copyLong(1)).join();
+
+        assertThat(
+                        IntStream.range(0, 8)
+                                .mapToObj(
+                                        i ->
+                                                send(
+                                                        "POST volumes/image/clones {'name': 'image-"
+                                                                + i
+                                                                + "'}"))
+                                .toList())
+                .map(answer -> answer.join().statusCode())
+                .containsOnly(200);
+        int before = layers.getAsInt();
+        call(200, "POST volumes/image/clones {'name': 'image-same'}");
+        assertThat(layers.getAsInt()).isEqualTo(before);
+        image.write(0, Unpooled.copyLong(2)).join();
+        call(200, "POST volumes/image/clones {'name': 'image-written'}");
+        image.discard(0, 1 << 20).join();
+        call(200, "POST volumes/image/clones {'name': 'image-discarded'}");
+
+        assertThat(Stream.of("7", "same", "written", "discarded"))
+                .map(
+                        clone ->
+                                firstLong(
+                                        client.attach("image-" + clone, Attachment.Mode.READ_ONLY)
+                                                .join()))
+                .containsExactly(1L, 1L, 2L, 0L);
+        assertThat(cluster.admin().volume("image").snapshots()).isZero();
+    }
+
+    @Test
+    void theKeyOfADeletedSnapshotGetsAFinalAnswer() {
+        create("spent");
+        for (String creation :
+                List.of(
+                        "POST volumes/spent/snapshots {'name': 's'}",
+                        "POST snapshots {'snapshots': ['spent@s']}")) {
+            call(200, creation, IdempotencyKey.HEADER, creation);
+            call(204, "DELETE volumes/spent/snapshots/s");
+            call(404, creation, IdempotencyKey.HEADER, creation);
+        }
     }
 
     private static long firstLong(AttachedVolume volume) {

@@ -4,13 +4,19 @@ import static io.mirach.server.metadata.MetaFixtures.create;
 import static io.mirach.server.metadata.MetaFixtures.form;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.IoLimits;
 import io.mirach.model.IoLimitsChange;
 import io.mirach.model.Origin;
+import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.server.metadata.VolumeCommand.CloneHead.Recent;
+import io.mirach.server.placement.VolumeAgenda;
+import io.mirach.server.placement.VolumeStep;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -141,5 +147,153 @@ class CloneChangesTest {
         apply(cloneOf(1, "vm2", SIZE_BYTES)).orThrow();
         assertThat(apply(new SnapshotCommand.DeleteSnapshot(PARENT, 1, 0)).detail())
                 .endsWith(": vm1, vm2");
+    }
+
+    private MetaReply cloneHead(String name, Optional<Recent> recent) {
+        return apply(new VolumeCommand.CloneHead(PARENT, recent, name, Optional.empty(), 0));
+    }
+
+    private static Optional<Recent> from(long snapshot) {
+        return Optional.of(new Recent(snapshot, Optional.empty()));
+    }
+
+    private long originOf(MetaReply made) {
+        return volume(new VolumeId(made.orThrow().id())).origin().orElseThrow().snapshot();
+    }
+
+    private MetaReply share(String gateway) {
+        return apply(
+                new AccessCommand.Attach(
+                        PARENT,
+                        Attachment.Mode.SHARED,
+                        gateway,
+                        "host",
+                        "proof",
+                        false,
+                        0,
+                        List.of(),
+                        0));
+    }
+
+    @Test
+    void aCloneOfTheHeadIsOneEntryAndOpensOnceItsSnapshotIsSealed() {
+        VolumeAgenda agenda = new VolumeAgenda(migration -> false);
+        assertThat(cloneHead("golden", Optional.empty()).code()).isEqualTo(ErrorCode.VOLUME_EXISTS);
+
+        long cut = originOf(cloneHead("vm1", Optional.empty()));
+        assertThat(agenda.plan(image(), 0, false))
+                .singleElement()
+                .isInstanceOf(VolumeStep.SealHead.class);
+
+        apply(new SnapshotCommand.LayerSealed(PARENT, cut));
+        assertThat(agenda.plan(image(), 0, false))
+                .containsExactly(new VolumeStep.OpenVolume(volume(CLONE)));
+        assertThat(volume(PARENT).snapshots()).filteredOn(Snapshot::visible).hasSize(1);
+    }
+
+    @Test
+    void clonesShareOnlyAHiddenSnapshotThatIsRecent() {
+        long cut = originOf(cloneHead("vm1", from(1)));
+        assertThat(cut).as("not the user's").isEqualTo(2);
+        assertThat(originOf(cloneHead("vm2", from(cut)))).isEqualTo(cut);
+        assertThat(cloneHead("vm3", from(cut + 1)).code()).isEqualTo(ErrorCode.SNAPSHOT_NOT_READY);
+        apply(new SnapshotCommand.LayerSealed(PARENT, cut));
+
+        Optional<Recent> unwritten =
+                Optional.of(new Recent(cut, Optional.of(volume(PARENT).head())));
+        assertThat(originOf(cloneHead("vm3", unwritten))).isEqualTo(cut);
+        long next = originOf(cloneHead("vm4", Optional.empty()));
+        apply(new SnapshotCommand.LayerSealed(PARENT, next));
+        assertThat(originOf(cloneHead("vm5", unwritten))).as("another head").isGreaterThan(next);
+    }
+
+    @Test
+    void aSecondWriterWaitsForTheCutOfAClone() {
+        share("gw1").orThrow();
+        cloneHead("vm1", Optional.empty()).orThrow();
+
+        assertThat(share("gw2").code()).isEqualTo(ErrorCode.VOLUME_NOT_READY);
+    }
+
+    @Test
+    void aClosedHeadOpensAlsoIfTheCloneWasDeleted() {
+        share("gw1").orThrow();
+        share("gw2").orThrow();
+        long cut = originOf(cloneHead("vm1", Optional.empty()));
+        assertThat(volume(PARENT).head().value()).isEqualTo(cut);
+        apply(new VolumeCommand.DeleteVolume(CLONE)).orThrow();
+
+        apply(new SnapshotCommand.AbortSnapshot(PARENT, cut));
+
+        assertThat(volume(PARENT).head().value()).isGreaterThan(cut);
+    }
+
+    @Test
+    void aCloneThatIsGivenUpFreesItsNameAndItsKey() {
+        MetaCommand once =
+                new CreateOnce(
+                        "key",
+                        "",
+                        9,
+                        new VolumeCommand.CloneHead(PARENT, from(2), "vm1", Optional.empty(), 0),
+                        Optional.of(Receipt.Kind.VOLUME));
+        long cut = originOf(apply(once));
+
+        apply(new SnapshotCommand.AbortSnapshot(PARENT, cut));
+        apply(new SnapshotCommand.LayerSealed(PARENT, cut));
+
+        assertThat(volume(CLONE).state()).isEqualTo(Volume.State.DELETING);
+        assertThat(originOf(apply(once))).isGreaterThan(cut);
+    }
+
+    @Test
+    void aSnapshotThatIsGivenUpFreesItsKeyButNotThatOfAVolumeWithTheSameId() {
+        long volume =
+                apply(
+                                new CreateOnce(
+                                        "volume",
+                                        "",
+                                        9,
+                                        create("vm1"),
+                                        Optional.of(Receipt.Kind.VOLUME)))
+                        .id();
+        long snapshot =
+                apply(
+                                new CreateOnce(
+                                        "snapshot",
+                                        "",
+                                        9,
+                                        new SnapshotCommand.CreateSnapshot(PARENT, "v2", 0),
+                                        Optional.of(Receipt.Kind.SNAPSHOT)))
+                        .id();
+        assertThat(snapshot).isEqualTo(volume);
+
+        apply(new SnapshotCommand.AbortSnapshot(PARENT, snapshot));
+
+        assertThat(state.receipts()).containsOnlyKeys("volume");
+    }
+
+    @Test
+    void theLimitOfLayersNamesClonesAsItsCause() {
+        for (int i = 1; i < Snapshot.MAX_PER_VOLUME; i++) {
+            apply(
+                    new SnapshotCommand.LayerSealed(
+                            PARENT, originOf(cloneHead("vm" + i, Optional.empty()))));
+        }
+
+        assertThat(cloneHead("more", Optional.empty()).detail())
+                .endsWith("511 are not listed, and stay for clones");
+    }
+
+    @Test
+    void ofSeveralChangesNoneTakesEffectIfOneIsRefused() {
+        MetaCommand relax = new VolumeCommand.SetStrictReads(PARENT, false);
+
+        assertThat(apply(new AllOf(List.of(relax, create("golden")))).code())
+                .isEqualTo(ErrorCode.VOLUME_EXISTS);
+        apply(new AllOf(List.of(relax, create("other")))).orThrow();
+
+        assertThat(volume(PARENT).strictReads()).isFalse();
+        assertThat(image().volumeNamed("other")).isPresent();
     }
 }

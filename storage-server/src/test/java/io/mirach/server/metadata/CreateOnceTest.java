@@ -6,13 +6,14 @@ import io.mirach.protocol.ErrorCode;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 class CreateOnceTest {
     private static CreateOnce create(String key, String volume) {
-        return new CreateOnce(key, volume, 2, MetaFixtures.create(volume));
+        return new CreateOnce(key, volume, 2, MetaFixtures.create(volume), Optional.empty());
     }
 
     @Test

@@ -17,6 +17,7 @@ import io.mirach.server.cluster.ClusterMap;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.maintenance.Scrubs;
+import io.mirach.server.metadata.AllOf;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaReply;
 import io.mirach.server.metadata.MetaState;
@@ -62,6 +63,8 @@ public final class MetaLeader {
     private final Caller caller;
     private final String action;
     private final ProjectFilter filter;
+    // Whether the request that this serves has logged a change.
+    private volatile boolean changed;
 
     public MetaLeader(
             ClusterMap map,
@@ -182,7 +185,11 @@ public final class MetaLeader {
         return image();
     }
 
+    /** A request that has changed something is answered here, whoever leads by now. */
     public void awaitReady() {
+        if (changed) {
+            return;
+        }
         join(meta.ready(), READY_TIMEOUT_MS);
         if (map.image().version() == 0) {
             throw new MirachException(
@@ -242,7 +249,44 @@ public final class MetaLeader {
 
     /** The same without waiting. */
     public CompletableFuture<MetaReply> order(MetaCommand command) {
-        return meta.order(caller, action, command, clock.millis());
+        return meta.order(caller, action, command, clock.millis())
+                .thenApply(
+                        reply -> {
+                            // The instance without an action is shared, and outlives requests.
+                            if (reply.code() == ErrorCode.OK && !action.isEmpty()) {
+                                changed = true;
+                            }
+                            return reply;
+                        });
+    }
+
+    /** All or none; below level 4, one after the other. */
+    public void changeAll(List<MetaCommand> commands) {
+        if (commands.size() > 1 && level().inForce() >= ClusterLevel.CHECKS_AT_APPLY) {
+            change(new AllOf(commands));
+        } else {
+            commands.forEach(this::change);
+        }
+    }
+
+    /**
+     * What the caller is told of a failure. After a change that is never "nothing took effect, ask
+     * again".
+     */
+    public MirachException outcomeOf(MirachException failure) {
+        ErrorCode.Handling handling = failure.code().handling();
+        boolean invitesRepetition =
+                handling == ErrorCode.Handling.RETRY
+                        || handling == ErrorCode.Handling.REROUTE
+                        || failure.code() == ErrorCode.UNREACHABLE;
+        return changed && invitesRepetition
+                ? new MirachException(
+                                ErrorCode.UNKNOWN_OUTCOME,
+                                "the order was begun, and may be incomplete: "
+                                        + failure.getMessage(),
+                                failure)
+                        .withRemedy("see what it has changed, then repeat it")
+                : failure;
     }
 
     /** The same, also if another node leads by now. */

@@ -4,21 +4,30 @@ import io.mirach.admin.CloneRequest;
 import io.mirach.admin.CreateSnapshotRequest;
 import io.mirach.admin.SnapshotView;
 import io.mirach.admin.VolumeView;
+import io.mirach.model.Block;
+import io.mirach.model.BlockRange;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotName;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.data.BlockStatusReply;
 import io.mirach.server.admin.http.IdempotencyKey;
 import io.mirach.server.admin.http.IfMatch;
 import io.mirach.server.admin.leader.MetaLeader;
+import io.mirach.server.cluster.BlockQueries;
+import io.mirach.server.metadata.Cuts;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaReply;
+import io.mirach.server.metadata.Receipt;
 import io.mirach.server.metadata.SnapshotCommand;
 import io.mirach.server.metadata.VolumeCommand;
+import io.mirach.server.metadata.VolumeCommand.CloneHead.Recent;
 import java.time.Clock;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -28,11 +37,13 @@ import org.slf4j.LoggerFactory;
 /** The admin API's part about clones, on the meta leader. Blocks. Thread-safe. */
 public final class CloneAdmin {
     private static final Logger LOG = LoggerFactory.getLogger(CloneAdmin.class);
+    private static final long CHANGES_TIMEOUT_MS = 2_000;
 
     private final MetaLeader leader;
     private final Creations creations;
     private final VolumeAdmin volumeAdmin;
     private final SnapshotAdmin snapshots;
+    private final BlockQueries blockQueries;
     private final Clock clock;
 
     public CloneAdmin(
@@ -40,20 +51,30 @@ public final class CloneAdmin {
             Creations creations,
             VolumeAdmin volumeAdmin,
             SnapshotAdmin snapshots,
+            BlockQueries blockQueries,
             Clock clock) {
         this.leader = leader;
         this.creations = creations;
         this.volumeAdmin = volumeAdmin;
         this.snapshots = snapshots;
+        this.blockQueries = blockQueries;
         this.clock = clock;
     }
 
     /** Returns the clone once it can be used; if that takes long, the answer says CREATING. */
     public VolumeView create(
             NamedVolume parent, CloneRequest request, Optional<IdempotencyKey> key) {
-        return volumeAdmin.created(
-                new VolumeId(creations.once(key, log -> create(parent, request, log))),
-                request.name());
+        Creations.Made made =
+                creations.once(key, Receipt.Kind.VOLUME, log -> create(parent, request, log));
+        return volumeAdmin
+                .created(new VolumeId(made.id()))
+                .orElseThrow(
+                        () ->
+                                request.snapshot().isPresent() || creations.isSpent(made)
+                                        ? VolumeAdmin.deletedSince(request.name())
+                                        : creations.aborted(
+                                                " of volume " + parent.name(),
+                                                "there is no clone '" + request.name() + "'"));
     }
 
     private long create(
@@ -82,17 +103,75 @@ public final class CloneAdmin {
     /** A clone reads from a snapshot; one that nobody asked for leaves with the clone. */
     private long createFromHead(
             Volume parent, CloneRequest request, Function<MetaCommand, MetaReply> log) {
-        SnapshotName name = new SnapshotName(parent.name(), "for-clone-" + clock.millis());
+        if (leader.level().inForce() < ClusterLevel.CHECKS_AT_APPLY) {
+            return createInTwoSteps(parent, request, log);
+        }
+        return SealTurns.take(
+                leader,
+                List.of(parent.id()),
+                afterRefusal ->
+                        log.apply(
+                                        new VolumeCommand.CloneHead(
+                                                parent.id(),
+                                                recent(parent.id(), afterRefusal),
+                                                request.name(),
+                                                request.sizeBytes(),
+                                                clock.millis()))
+                                .id());
+    }
+
+    /**
+     * The last hidden snapshot if nothing was written since, else those taken while this request
+     * waited. The head at its arrival would not tell which these are: a follower may have told the
+     * writer of a newer one. A refusal went through the log, so the map after it has that head.
+     */
+    private Optional<Recent> recent(VolumeId id, Optional<ClusterImage> afterRefusal) {
+        ClusterImage image = leader.wholeImage();
+        Optional<Volume> parent = image.volumes().find(id).filter(v -> v.sealing().isEmpty());
+        Optional<Snapshot> last = parent.flatMap(v -> Cuts.sharedByClones(image, v));
+        if (last.isPresent() && isUnchanged(parent.orElseThrow(), last.get())) {
+            return Optional.of(new Recent(last.get().id(), parent.map(Volume::head)));
+        }
+        return afterRefusal
+                .flatMap(then -> then.volumes().find(id))
+                .map(then -> new Recent(then.head().value(), Optional.empty()));
+    }
+
+    /** True only if all placement groups say so. */
+    private boolean isUnchanged(Volume parent, Snapshot since) {
+        BlockRange all = new BlockRange(0, parent.sizeBytes() / Block.BYTES);
+        try {
+            BlockStatusReply found =
+                    MetaLeader.join(
+                            blockQueries.changes(parent, since, Optional.empty(), all, 1),
+                            CHANGES_TIMEOUT_MS);
+            return found.allocated().isEmpty() && found.coveredEndBlock() >= all.endBlock();
+        } catch (MirachException e) {
+            LOG.debug("{} may have changed since its last clone", parent.id(), e);
+            return false;
+        }
+    }
+
+    /** Below level 4. If the leader dies between the steps, the snapshot stays. */
+    private long createInTwoSteps(
+            Volume parent, CloneRequest request, Function<MetaCommand, MetaReply> log) {
+        SnapshotName name =
+                new SnapshotName(
+                        parent.name(),
+                        "for-clone-"
+                                + clock.millis()
+                                + "-"
+                                + Integer.toHexString(request.name().hashCode()));
         SnapshotView taken =
                 snapshots.create(
                         new NamedVolume(parent.name(), new IfMatch(Set.of(parent.id().value()))),
                         new CreateSnapshotRequest(name.name()),
                         Optional.empty());
         if (taken.state() == Snapshot.State.SEALING) {
-            throw new MirachException(
-                            ErrorCode.SNAPSHOT_NOT_READY,
-                            "a placement group of volume " + parent.name() + " does not answer")
-                    .withRemedy("see 'mirach status', and repeat the command");
+            leader.changeAnywhere(new SnapshotCommand.AbortSnapshot(parent.id(), taken.id()));
+            // It may have become ready just before.
+            drop(parent, taken.id());
+            throw creations.aborted(" of volume " + parent.name(), "there is no clone");
         }
         try {
             return log.apply(cloning(parent, taken.id(), taken.sizeBytes(), true, request)).id();
@@ -132,6 +211,6 @@ public final class CloneAdmin {
     public VolumeView flatten(NamedVolume named) {
         VolumeId id = named.in(leader.readyImage()).id();
         leader.change(new VolumeCommand.FlattenVolume(id));
-        return volumeAdmin.view(leader.readyImage(), id);
+        return VolumeAdmin.view(leader, leader.image(), id);
     }
 }

@@ -1,10 +1,14 @@
 package io.mirach.server.admin.volume;
 
+import io.mirach.model.ClusterLevel;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
 import io.mirach.server.admin.http.IdempotencyKey;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.metadata.CreateOnce;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaReply;
+import io.mirach.server.metadata.Receipt;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -22,6 +26,13 @@ public final class Creations {
         long make(Function<MetaCommand, MetaReply> log);
     }
 
+    /**
+     * What was created.
+     *
+     * @param repeatedKey the key, if an earlier request under it did that
+     */
+    record Made(long id, Optional<String> repeatedKey) {}
+
     private final MetaLeader leader;
     // No more than the HTTP server has threads.
     private final Map<String, CompletableFuture<Void>> underWay;
@@ -34,31 +45,64 @@ public final class Creations {
         this.underWay = underWay;
     }
 
-    /** The id of what was created: now, or by the first request under the key. */
-    long once(Optional<IdempotencyKey> key, Creation creation) {
-        return key.isEmpty() ? creation.make(leader::change) : inTurn(key.get(), creation);
+    /** Creates, unless a request under the same key has. */
+    Made once(Optional<IdempotencyKey> key, Receipt.Kind kind, Creation creation) {
+        return key.isEmpty()
+                ? new Made(creation.make(leader::change), Optional.empty())
+                : inTurn(key.get(), kind, creation);
+    }
+
+    /**
+     * Of something that is gone: whether this was a repetition, and all further ones will fail too.
+     */
+    boolean isSpent(Made made) {
+        return made.repeatedKey().filter(leader.state().receipts()::containsKey).isPresent();
+    }
+
+    /**
+     * @param volumes in words, with a leading space; may be empty
+     * @param result what is not there
+     */
+    MirachException aborted(String volumes, String result) {
+        return new MirachException(
+                        ErrorCode.SNAPSHOT_ABORTED,
+                        "not all placement groups" + volumes + " answered in time: " + result)
+                .withRemedy(
+                        "see 'mirach status', and repeat the command when all placement groups are healthy"
+                                + (abortFreesKey()
+                                        ? ""
+                                        : "; an Idempotency-Key must be a new one"));
+    }
+
+    private boolean abortFreesKey() {
+        return leader.level().inForce() >= ClusterLevel.CHECKS_AT_APPLY;
     }
 
     /** A repetition waits for the first request, whose half-done work would fail its checks. */
-    private long inTurn(IdempotencyKey key, Creation creation) {
+    private Made inTurn(IdempotencyKey key, Receipt.Kind kind, Creation creation) {
         CompletableFuture<Void> turn = new CompletableFuture<>();
         CompletableFuture<Void> before = underWay.put(key.key(), turn);
         try {
             if (before != null) {
                 MetaLeader.join(before, MetaLeader.CHANGE_TIMEOUT_MS);
             }
-            return leader.receipt(key.key())
-                    .map(receipt -> receipt.answer(key.request()).orThrow().id())
-                    .orElseGet(
-                            () ->
-                                    creation.make(
-                                            command ->
-                                                    leader.change(
-                                                            new CreateOnce(
-                                                                    key.key(),
-                                                                    key.request(),
-                                                                    RECEIPTS_KEPT,
-                                                                    command))));
+            Optional<Receipt> receipt = leader.receipt(key.key());
+            if (receipt.isPresent()) {
+                return new Made(
+                        receipt.get().answer(key.request()).orThrow().id(), Optional.of(key.key()));
+            }
+            Optional<Receipt.Kind> noted = Optional.of(kind).filter(any -> abortFreesKey());
+            long id =
+                    creation.make(
+                            command ->
+                                    leader.change(
+                                            new CreateOnce(
+                                                    key.key(),
+                                                    key.request(),
+                                                    RECEIPTS_KEPT,
+                                                    command,
+                                                    noted)));
+            return new Made(id, Optional.empty());
         } finally {
             underWay.remove(key.key(), turn);
             turn.complete(null);

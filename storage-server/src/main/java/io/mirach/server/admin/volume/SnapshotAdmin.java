@@ -25,14 +25,16 @@ import io.mirach.server.admin.http.Paging;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.cluster.BlockQueries;
 import io.mirach.server.cluster.ClusterService;
+import io.mirach.server.metadata.MetaCommand;
+import io.mirach.server.metadata.Receipt;
 import io.mirach.server.metadata.SnapshotCommand;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** The admin API's part about snapshots, on the meta leader. Blocks. Thread-safe. */
@@ -196,14 +198,14 @@ public final class SnapshotAdmin {
             NamedVolume named, CreateSnapshotRequest request, Optional<IdempotencyKey> key) {
         String volumeName = named.name();
         VolumeId id = named.in(leader.readyImage()).id();
-        long snapshot =
-                creations.once(
+        Creations.Made made =
+                take(
                         key,
-                        log ->
-                                log.apply(
-                                                new SnapshotCommand.CreateSnapshot(
-                                                        id, request.name(), clock.millis()))
-                                        .id());
+                        List.of(id),
+                        () ->
+                                new SnapshotCommand.CreateSnapshot(
+                                        id, request.name(), clock.millis()));
+        long snapshot = made.id();
         ClusterImage image = leader.settled(current -> !isBeingTaken(current, id, snapshot));
         Volume volume =
                 Optional.ofNullable(image.volumes().get(id))
@@ -221,17 +223,26 @@ public final class SnapshotAdmin {
                 .map(s -> view(image, volume, s))
                 .orElseThrow(
                         () ->
-                                new MirachException(
-                                                ErrorCode.SNAPSHOT_ABORTED,
-                                                "not all placement groups of volume "
-                                                        + volumeName
-                                                        + " answered in time: there is no snapshot"
-                                                        + " '"
-                                                        + request.name()
-                                                        + "'")
-                                        .withRemedy(
-                                                "see 'mirach status', and repeat the command when"
-                                                        + " all placement groups are healthy"));
+                                creations.isSpent(made)
+                                        ? goneSince(volumeName + "@" + request.name())
+                                        : creations.aborted(
+                                                " of volume " + volumeName,
+                                                "there is no snapshot '" + request.name() + "'"));
+    }
+
+    private Creations.Made take(
+            Optional<IdempotencyKey> key, List<VolumeId> volumes, Supplier<MetaCommand> command) {
+        return creations.once(
+                key,
+                Receipt.Kind.SNAPSHOT,
+                log -> SealTurns.take(leader, volumes, any -> log.apply(command.get()).id()));
+    }
+
+    private static MirachException goneSince(String names) {
+        return new MirachException(
+                        ErrorCode.NO_SUCH_SNAPSHOT,
+                        "what the first request under this Idempotency-Key made is gone: " + names)
+                .withRemedy("to take a snapshot again, use a new key");
     }
 
     /**
@@ -250,14 +261,12 @@ public final class SnapshotAdmin {
                                                         .id(),
                                                 name.name()))
                         .toList();
-        long set =
-                creations.once(
+        Creations.Made made =
+                take(
                         key,
-                        log ->
-                                log.apply(
-                                                new SnapshotCommand.CreateSnapshotSet(
-                                                        wanted, clock.millis()))
-                                        .id());
+                        wanted.stream().map(SnapshotCommand.NewSnapshot::volume).toList(),
+                        () -> new SnapshotCommand.CreateSnapshotSet(wanted, clock.millis()));
+        long set = made.id();
         ClusterImage image =
                 leader.settled(current -> current.volumesOfSetBeingTaken(set).isEmpty());
         List<SnapshotView> taken = new ArrayList<>();
@@ -271,7 +280,9 @@ public final class SnapshotAdmin {
                                             .forEach(taken::add));
         }
         if (taken.isEmpty()) {
-            throw setAborted(request, late(set));
+            throw creations.isSpent(made)
+                    ? goneSince(String.join(", ", request.snapshots()))
+                    : setAborted(request, late(set));
         }
         return taken;
     }
@@ -305,18 +316,10 @@ public final class SnapshotAdmin {
                                                                 .isPresent()));
     }
 
-    private static MirachException setAborted(CreateSnapshotSetRequest request, List<String> late) {
-        return new MirachException(
-                        ErrorCode.SNAPSHOT_ABORTED,
-                        "not all placement groups"
-                                + (late.isEmpty()
-                                        ? ""
-                                        : " of volume " + String.join(" and volume ", late))
-                                + " answered in time: there is none of the snapshots "
-                                + String.join(", ", request.snapshots()))
-                .withRemedy(
-                        "see 'mirach status', and repeat the command when all placement groups are"
-                                + " healthy");
+    private MirachException setAborted(CreateSnapshotSetRequest request, List<String> late) {
+        return creations.aborted(
+                late.isEmpty() ? "" : " of volume " + String.join(" and volume ", late),
+                "there is none of the snapshots " + String.join(", ", request.snapshots()));
     }
 
     /** Its name is free once this returns; the space comes back by and by. */
@@ -337,7 +340,10 @@ public final class SnapshotAdmin {
         leader.change(
                 new SnapshotCommand.ProtectSnapshot(
                         volume.id(), snapshot.id(), wanted(snapshot, request, now), now));
-        return one(name, guard);
+        // By ids: the names may be others' by now.
+        ClusterImage image = leader.image();
+        Volume after = image.volumes().find(volume.id()).orElse(volume);
+        return view(image, after, after.snapshot(snapshot.id()).orElse(snapshot));
     }
 
     private static Protection wanted(
@@ -388,8 +394,7 @@ public final class SnapshotAdmin {
                                         .flatMap(Volume::sealing)
                                         .filter(sealing -> sealing.snapshot() == before)
                                         .isEmpty());
-        return leader.reports(image)
-                .volume(ClusterService.requireVolume(image, name.volume()), Map.of());
+        return VolumeAdmin.view(leader, image, volume.id());
     }
 
     private static boolean isBeingTaken(ClusterImage image, VolumeId id, long snapshot) {

@@ -20,9 +20,11 @@ import io.mirach.server.admin.leader.Outlook;
 import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.cluster.StoredBytesSurvey;
 import io.mirach.server.metadata.MetaCommand;
+import io.mirach.server.metadata.Receipt;
 import io.mirach.server.metadata.VolumeCommand;
 import io.mirach.server.placement.SlotAssignment;
 import java.time.Clock;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -74,9 +76,9 @@ public final class VolumeAdmin {
     }
 
     public VolumeView create(CreateVolumeRequest request, Optional<IdempotencyKey> key) {
-        return created(
-                new VolumeId(creations.once(key, log -> log.apply(creation(request)).id())),
-                request.name());
+        Creations.Made made =
+                creations.once(key, Receipt.Kind.VOLUME, log -> log.apply(creation(request)).id());
+        return created(new VolumeId(made.id())).orElseThrow(() -> deletedSince(request.name()));
     }
 
     private MetaCommand creation(CreateVolumeRequest request) {
@@ -114,8 +116,8 @@ public final class VolumeAdmin {
         }
     }
 
-    /** A volume that is being created, once it can be used. */
-    VolumeView created(VolumeId id, String name) {
+    /** A volume that is being created, once it can be used; empty if it is gone. */
+    Optional<VolumeView> created(VolumeId id) {
         // If its groups take longer, the answer says CREATING.
         ClusterImage image =
                 leader.settled(
@@ -123,13 +125,16 @@ public final class VolumeAdmin {
                                 current.volumes().get(id) == null
                                         || current.volumes().get(id).state()
                                                 != Volume.State.CREATING);
-        Volume volume = image.volumes().get(id);
-        if (volume == null || !volume.exists()) {
-            throw new MirachException(
-                    ErrorCode.NO_SUCH_VOLUME,
-                    "volume " + name + " was created, and has been deleted since");
-        }
-        return leader.reports(image).volume(volume, Map.of());
+        return image.volumes()
+                .find(id)
+                .filter(Volume::exists)
+                .map(volume -> leader.reports(image).volume(volume, Map.of()));
+    }
+
+    static MirachException deletedSince(String name) {
+        return new MirachException(
+                ErrorCode.NO_SUCH_VOLUME,
+                "volume " + name + " was created, and has been deleted since");
     }
 
     public VolumeView change(NamedVolume named, VolumeSettings settings) {
@@ -139,23 +144,19 @@ public final class VolumeAdmin {
             throw new MirachException(
                     ErrorCode.FORBIDDEN, "I/O limits are set by the cluster's operators");
         }
-        // First the one that can be refused, for an unknown project or its quota: then nothing else
-        // is changed either.
-        if (settings.labels().isPresent()) {
-            leader.change(new VolumeCommand.SetLabels(id, settings.labels().get()));
-        }
-        if (settings.strictReads().isPresent()) {
-            leader.change(new VolumeCommand.SetStrictReads(id, settings.strictReads().get()));
-        }
-        if (settings.limits().isPresent()) {
-            leader.change(new VolumeCommand.SetIoLimits(id, settings.limits().get()));
-        }
-        ClusterImage image = leader.image();
-        return view(image, id);
+        List<MetaCommand> changes = new ArrayList<>();
+        // First the one that can be refused: below level 4 they are logged one by one.
+        settings.labels().ifPresent(labels -> changes.add(new VolumeCommand.SetLabels(id, labels)));
+        settings.strictReads()
+                .ifPresent(strict -> changes.add(new VolumeCommand.SetStrictReads(id, strict)));
+        settings.limits()
+                .ifPresent(limits -> changes.add(new VolumeCommand.SetIoLimits(id, limits)));
+        leader.changeAll(changes);
+        return view(leader, leader.image(), id);
     }
 
     /** Of a volume that was just changed: by its id, since its name may be another's by now. */
-    VolumeView view(ClusterImage image, VolumeId id) {
+    static VolumeView view(MetaLeader leader, ClusterImage image, VolumeId id) {
         Volume volume =
                 Optional.ofNullable(image.volumes().get(id))
                         .filter(Volume::exists)
@@ -170,7 +171,7 @@ public final class VolumeAdmin {
     public VolumeView rename(NamedVolume named, RenameRequest request) {
         VolumeId id = named.in(leader.readyImage()).id();
         leader.change(new VolumeCommand.RenameVolume(id, request.name()));
-        return view(leader.image(), id);
+        return view(leader, leader.image(), id);
     }
 
     /** As {@link #delete}, but a volume with clones waits in the trash until they are gone. */
@@ -187,7 +188,7 @@ public final class VolumeAdmin {
         VolumeId id = named.in(leader.readyImage()).id();
         leader.change(new VolumeCommand.SetSchedule(id, request.schedule()));
         ClusterImage image = leader.image();
-        return view(image, id);
+        return view(leader, image, id);
     }
 
     /** Returns once it has its new size; if that takes long, the answer says what is pending. */
@@ -202,7 +203,7 @@ public final class VolumeAdmin {
                                 Optional.ofNullable(current.volumes().get(id))
                                         .flatMap(v -> v.lifecycle().size().pendingBytes())
                                         .isEmpty());
-        return view(image, id);
+        return view(leader, image, id);
     }
 
     /**
