@@ -1,14 +1,14 @@
 package io.mirach.gateway;
 
-import io.mirach.admin.access.AccessClient;
 import io.mirach.admin.access.JoinRequest;
 import io.mirach.admin.access.JoinView;
+import io.mirach.admin.access.MachineJoin;
 import io.mirach.cli.ExitCode;
 import io.mirach.model.trust.Role;
 import io.mirach.tls.JoinCode;
 import io.mirach.tls.Keyring;
-import io.mirach.tls.Pem;
 import java.nio.file.Path;
+import java.security.PublicKey;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -44,13 +44,16 @@ final class GatewayJoinCommand implements Callable<Integer> {
         JoinCode code = JoinCode.parse(Role.GATEWAY.kind(), text);
         GatewayConfig read = GatewayConfigFile.read(config);
         Keyring keyring = Keyring.open(read.stateDir());
+        PublicKey before = keyring.makeKey().getPublic();
         JoinView joined =
-                AccessClient.of(code)
-                        .join(
+                MachineJoin.redeem(
+                        code,
+                        keyring,
+                        own ->
                                 new JoinRequest(
                                         code.secret(),
                                         read.name(),
-                                        Pem.of(keyring.makeKey().getPublic()),
+                                        own,
                                         List.of(),
                                         Optional.empty()));
         keyring.join(joined.trust(), joined.certificate());
@@ -61,6 +64,12 @@ final class GatewayJoinCommand implements Callable<Integer> {
                                 + read.name()
                                 + " has joined cluster "
                                 + joined.trust().clusterId());
+        if (!before.equals(keyring.makeKey().getPublic())) {
+            spec.commandLine()
+                    .getOut()
+                    .println(
+                            "its key was revoked, so it has a new one; if the gateway runs, restart it");
+        }
         spec.commandLine().getOut().flush();
         return ExitCode.OK.number();
     }

@@ -106,6 +106,20 @@ public record VolumeAccess(
                         .toList());
     }
 
+    /** A former holder is not to learn why it lost the volume, since it would go on seeing it. */
+    public VolumeAccess withoutTraceOf(String gateway) {
+        return new VolumeAccess(
+                volume,
+                admissionVersion,
+                admitted,
+                attachments.stream()
+                        .map(a -> !a.held() && a.gateway().equals(gateway) ? a.releasing("") : a)
+                        .toList(),
+                exports,
+                migration,
+                taken.stream().filter(a -> !a.gateway().equals(gateway)).toList());
+    }
+
     /** In place of the gateway's order so far. */
     public VolumeAccess withExport(Export export) {
         return withExports(

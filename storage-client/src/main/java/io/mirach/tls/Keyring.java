@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * A machine's key, its certificate, and whom it trusts, as they lie in its state-dir:
  *
  * <pre>
- * key.pem           never changes, and never leaves the machine
+ * key.pem           changes only after its revocation, and never leaves the machine
  * certificate.pem   renewed by the cluster
  * trust.json        missing until the machine has joined, or its cluster is secured
  * </pre>
@@ -149,6 +149,13 @@ public final class Keyring {
             key = Optional.of(made);
         }
         return key.get();
+    }
+
+    /** Takes another key, and its certificate. */
+    public synchronized void replaceKey(KeyPair next, String certificate) {
+        write(KEY, Pem.of(next));
+        key = Optional.of(next);
+        certify(certificate);
     }
 
     public Optional<KeyPair> key() {

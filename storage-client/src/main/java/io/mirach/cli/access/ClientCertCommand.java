@@ -6,12 +6,15 @@ import io.mirach.admin.access.ClientView;
 import io.mirach.cli.ClusterChoice;
 import io.mirach.cli.ExitCode;
 import io.mirach.cli.MirachCommand;
+import io.mirach.model.trust.Sha256;
+import io.mirach.model.trust.Trust;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.tls.Pem;
 import io.mirach.tls.PrivateFiles;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyPair;
 import java.security.PublicKey;
@@ -62,14 +65,29 @@ final class ClientCertCommand implements Callable<Integer> {
         AccessClient cluster =
                 new AccessClient(
                         new ClusterChoice(MirachCommand.contextOf(spec), endpoint).client());
+        PrintWriter out = spec.commandLine().getOut();
         ClientView issued;
         try {
             PrivateFiles.makeFolder(folder);
+
             ClientFolder files = new ClientFolder(folder);
             files.requireOurs(cluster.authority().pem());
+            PublicKey kept = ownKey();
+            Optional<KeyPair> next =
+                    isRevoked(kept, cluster) ? Optional.of(Pem.newKey()) : Optional.empty();
             issued =
                     cluster.certifyClient(
-                            new ClientRequest(name, Pem.of(ownKey()), Optional.of(replace)));
+                            new ClientRequest(
+                                    name,
+                                    Pem.of(next.map(KeyPair::getPublic).orElse(kept)),
+                                    Optional.of(replace)));
+            if (next.isPresent()) {
+                PrivateFiles.replace(folder.resolve(KEY), Pem.of(next.get()));
+                out.println(
+                        "the cluster did not trust the key in "
+                                + folder
+                                + " any longer; it has a new one");
+            }
             files.keep(issued);
         } catch (IOException e) {
             throw new MirachException(
@@ -77,7 +95,7 @@ final class ClientCertCommand implements Callable<Integer> {
         } catch (IllegalArgumentException e) {
             throw new MirachException(ErrorCode.INVALID_ARGUMENT, e.getMessage(), e);
         }
-        PrintWriter out = spec.commandLine().getOut();
+
         out.println(
                 folder
                         + " has the certificate of client "
@@ -86,6 +104,13 @@ final class ClientCertCommand implements Callable<Integer> {
                         + Pem.certificates(issued.certificate()).get(0).getNotAfter().toInstant());
         out.flush();
         return ExitCode.OK.number();
+    }
+
+    /** The cluster itself remembers only the keys that it revoked from level 4 on. */
+    private boolean isRevoked(PublicKey key, AccessClient cluster) {
+        String id = Trust.idOf(Sha256.ofKey(key));
+        return Files.exists(folder.resolve(ClientFolder.CERTIFICATE))
+                && cluster.all().stream().noneMatch(access -> access.id().equals(id));
     }
 
     /** One that is there stays, so that guests keep their connections. */

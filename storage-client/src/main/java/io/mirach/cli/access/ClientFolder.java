@@ -18,7 +18,7 @@ import java.util.Set;
 /** The certificates in an NBD client's folder, which QEMU may also use for VNC and migration. */
 record ClientFolder(Path folder) {
     private static final String AUTHORITY = "ca-cert.pem";
-    private static final String CERTIFICATE = "client-cert.pem";
+    static final String CERTIFICATE = "client-cert.pem";
 
     /**
      * Fails with CONFLICT if the folder serves another CA. Adding the cluster's CA to that file

@@ -1,5 +1,7 @@
 package io.mirach.model.trust;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Volume;
 import java.util.List;
@@ -55,6 +57,7 @@ public record Caller(Role role, String name, List<String> projects, String diges
     }
 
     /** Whether it may use every epoch and see every volume. */
+    @JsonIgnore
     public boolean isUnchecked() {
         return role == Role.NODE || role == Role.ANYONE;
     }
@@ -70,9 +73,17 @@ public record Caller(Role role, String name, List<String> projects, String diges
     /** Whether it may use a volume as it likes, without an order to offer it. */
     public boolean isFreeToUse(Volume volume) {
         if (role == Role.GATEWAY || role.isTenant()) {
-            return projects.contains(volume.project()) || projects.contains(Grant.ALL_PROJECTS);
+            // One that is being deleted may be of an earlier project of that name.
+            return (projects.contains(volume.project()) && volume.state() != Volume.State.DELETING)
+                    || projects.contains(Grant.ALL_PROJECTS);
         }
         return may(Permission.USE_BLOCKS);
+    }
+
+    /** Whether an attachment is its own, and a tenant's volume still in its project. */
+    public boolean mayUse(ClusterImage image, Attachment attachment) {
+        return isHolder(attachment.gateway())
+                && (!role.isTenant() || isFreeToUse(image.volumes().get(attachment.volume())));
     }
 
     /** Whether it may read the snapshots of a volume. */

@@ -24,12 +24,16 @@ import io.mirach.protocol.cluster.RegisterGateway;
 import io.mirach.protocol.cluster.RenewAttachments;
 import io.mirach.protocol.cluster.Renewal;
 import io.mirach.server.metadata.AccessCommand;
+import io.mirach.server.metadata.AuditCommand;
 import io.mirach.server.metadata.CheckedOrder;
+import io.mirach.server.metadata.CommandParts;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaCommandCodec;
 import io.mirach.server.metadata.MetaReply;
 import io.mirach.server.metadata.NodeCommand;
+import io.mirach.server.metadata.TrustCommand;
 import io.mirach.server.transport.RequestHandler;
+import io.mirach.tls.Authenticator;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -87,8 +91,12 @@ public final class ClusterService {
         return upgrade;
     }
 
-    /** The opcodes that this service answers. */
-    public Map<Opcode, RequestHandler> handlers() {
+    /**
+     * The opcodes that this service answers.
+     *
+     * @param refusals hears of requests that are turned away before the log
+     */
+    public Map<Opcode, RequestHandler> handlers(Authenticator.Refusals refusals) {
         Map<Opcode, RequestHandler> handlers = new EnumMap<>(Opcode.class);
         handlers.put(Opcode.GET_MAP, RequestHandler.ofJson(GetMap.class, this::getMap));
         handlers.put(
@@ -96,35 +104,79 @@ public final class ClusterService {
                 RequestHandler.ofJson(
                         VolumeHeads.Query.class,
                         (caller, query) -> VolumeHeads.answer(map, query)));
-        handlers.put(Opcode.ATTACH, RequestHandler.ofJson(AttachRequest.class, this::attach));
-        handlers.put(Opcode.DETACH, RequestHandler.ofJson(DetachRequest.class, this::detach));
+        handlers.put(
+                Opcode.ATTACH,
+                RequestHandler.ofJson(
+                        AttachRequest.class,
+                        (caller, request) -> attach(caller, request, refusals)));
+        handlers.put(
+                Opcode.DETACH,
+                RequestHandler.ofJson(
+                        DetachRequest.class,
+                        (caller, request) -> detach(caller, request, refusals)));
         handlers.put(
                 Opcode.RENEW_ATTACHMENTS,
-                RequestHandler.ofJson(RenewAttachments.class, this::renew));
+                RequestHandler.ofJson(
+                        RenewAttachments.class,
+                        (caller, request) -> renew(caller, request, refusals)));
         handlers.put(
                 Opcode.REGISTER_GATEWAY,
-                RequestHandler.ofJson(RegisterGateway.class, this::register));
+                RequestHandler.ofJson(
+                        RegisterGateway.class,
+                        (caller, request) -> register(caller, request, refusals)));
         handlers.put(
                 Opcode.HEARTBEAT,
                 RequestHandler.ofJson(NodeHeartbeat.class, (caller, beat) -> heartbeat(beat)));
-        handlers.put(Opcode.META_CHANGE, RequestHandler.ofJson(JsonNode.class, this::change));
+        handlers.put(
+                Opcode.META_CHANGE,
+                RequestHandler.ofJson(
+                        JsonNode.class, (caller, request) -> change(caller, request, refusals)));
         return handlers;
     }
 
     /** A stranger in a cluster that is still open must not get access that outlasts its closing. */
-    private CompletableFuture<MetaReply> change(Caller caller, JsonNode message) {
+    private CompletableFuture<MetaReply> change(
+            Caller caller, JsonNode message, Authenticator.Refusals refusals) {
         MetaCommand command = MetaCommandCodec.read(message);
-        if ((command.level() == ClusterLevel.TRUST || command instanceof CheckedOrder)
-                && caller.role() != Role.NODE) {
+        if (caller.role() == Role.NODE) {
+            return meta.propose(command);
+        }
+        if (CommandParts.of(command, MetaCommand.class).stream()
+                .anyMatch(ClusterService::takesKey)) {
+            refusals.refused(caller, Opcode.META_CHANGE.name(), ErrorCode.FORBIDDEN);
             throw new MirachException(ErrorCode.FORBIDDEN, "this change takes a node's key");
         }
-        return meta.propose(command);
+        return orders(caller, Opcode.META_CHANGE).apply(command);
+    }
+
+    private static boolean takesKey(MetaCommand command) {
+        return command.level() == ClusterLevel.TRUST
+                || command instanceof TrustCommand
+                || command instanceof AuditCommand
+                || command instanceof CheckedOrder;
     }
 
     private CompletableFuture<MapUpdate> getMap(Caller caller, GetMap request) {
-        return request.newest()
-                ? meta.ready().thenCompose(ready -> map.poll(caller, request))
-                : map.poll(caller, request);
+        CompletableFuture<MapUpdate> update =
+                request.newest()
+                        ? meta.ready().thenCompose(ready -> map.poll(caller, request))
+                        : map.poll(caller, request);
+        return update.thenApply(answer -> unlessRevoked(caller, answer));
+    }
+
+    /**
+     * Its connection is cut a moment after the entry. It asks again, and learns the reason then.
+     */
+    private <T> T unlessRevoked(Caller caller, T answer) {
+        if (!caller.isUnchecked()
+                && meta.state()
+                        .security()
+                        .filter(known -> !known.trust().grants().containsKey(caller.digest()))
+                        .isPresent()) {
+            throw new MirachException(
+                    ErrorCode.NOT_READY, "this node does not know this credential");
+        }
+        return answer;
     }
 
     /** Logs changes in somebody's name; see {@link MetaGroup#order}. */
@@ -136,7 +188,9 @@ public final class ClusterService {
 
     // ---- attachments ----
 
-    private CompletableFuture<AttachReply> attach(Caller caller, AttachRequest request) {
+    private CompletableFuture<AttachReply> attach(
+            Caller caller, AttachRequest request, Authenticator.Refusals refusals) {
+        AttachRights rights = new AttachRights(caller, Opcode.ATTACH, refusals);
         requireName("gateway", request.gateway());
         requireName("host", request.host());
         if (request.ownerSecret().isEmpty()) {
@@ -152,21 +206,24 @@ public final class ClusterService {
         return meta.ready()
                 .thenCompose(
                         ready -> {
-                            AttachRights.requireHolder(caller, request.gateway());
+                            rights.requireHolder(request.gateway());
                             upgrade.admit(request.gateway(), request.level());
-                            Volume volume = AttachRights.require(caller, map.image(), request);
+                            ClusterImage image = map.image();
+                            Volume volume = rights.requireVolume(image, request.volume());
+                            AccessCommand.Attach attach =
+                                    new AccessCommand.Attach(
+                                            volume.id(),
+                                            request.mode(),
+                                            request.gateway(),
+                                            request.host(),
+                                            Sha256.ofText(request.ownerSecret()),
+                                            request.force(),
+                                            request.migrationWindowMs(),
+                                            expired(volume.id()),
+                                            clock.millis());
+                            rights.requireAttach(image, volume, attach);
                             return orders(caller, Opcode.ATTACH)
-                                    .apply(
-                                            new AccessCommand.Attach(
-                                                    volume.id(),
-                                                    request.mode(),
-                                                    request.gateway(),
-                                                    request.host(),
-                                                    Sha256.ofText(request.ownerSecret()),
-                                                    request.force(),
-                                                    request.migrationWindowMs(),
-                                                    expired(volume.id()),
-                                                    clock.millis()))
+                                    .apply(attach)
                                     .thenApply(MetaReply::orThrow)
                                     .thenCompose(
                                             reply -> settled(volume.id(), new Epoch(reply.id())));
@@ -208,34 +265,27 @@ public final class ClusterService {
                 ErrorCode.FENCED, "the attachment was revoked before it was granted" + why);
     }
 
-    private CompletableFuture<Void> detach(Caller caller, DetachRequest request) {
+    private CompletableFuture<Void> detach(
+            Caller caller, DetachRequest request, Authenticator.Refusals refusals) {
+        AttachRights rights = new AttachRights(caller, Opcode.DETACH, refusals);
         String proof = Sha256.ofText(request.ownerSecret());
         return meta.ready()
                 .thenCompose(
                         ready -> {
-                            requireOwner(caller, request.volume(), request.epoch(), proof);
+                            Optional<Attachment> known =
+                                    map.image()
+                                            .accessTo(request.volume())
+                                            .attachment(request.epoch());
+                            // Not logged: the epoch may be drawn for another holder by then.
+                            if (known.isEmpty()) {
+                                return CompletableFuture.completedFuture(null);
+                            }
+                            rights.requireOwner(known.get(), proof);
                             return release(
                                     orders(caller, Opcode.DETACH),
                                     request.volume(),
                                     request.epoch());
                         });
-    }
-
-    /** An epoch that is gone is nobody's. */
-    private void requireOwner(Caller caller, VolumeId volume, Epoch epoch, String proof) {
-        boolean others =
-                map.image()
-                        .accessTo(volume)
-                        .attachment(epoch)
-                        .filter(
-                                a ->
-                                        !a.ownerProofSha256().equals(proof)
-                                                || !caller.isHolder(a.gateway()))
-                        .isPresent();
-        if (others) {
-            throw new MirachException(
-                    ErrorCode.NOT_ATTACHED, epoch + " of " + volume + " is another owner's");
-        }
     }
 
     /** Ends an attachment, and completes once no placement group admits it any longer. */
@@ -263,13 +313,15 @@ public final class ClusterService {
                 .thenApply(image -> null);
     }
 
-    private CompletableFuture<Renewal> renew(Caller caller, RenewAttachments request) {
-        AttachRights.requireHolder(caller, request.gateway());
+    private CompletableFuture<Renewal> renew(
+            Caller caller, RenewAttachments request, Authenticator.Refusals refusals) {
+        new AttachRights(caller, Opcode.RENEW_ATTACHMENTS, refusals)
+                .requireHolder(request.gateway());
         // Only a leader whose map is complete may say that something is over.
-        return meta.ready().thenApply(ready -> renewed(request));
+        return meta.ready().thenApply(ready -> unlessRevoked(caller, renewed(caller, request)));
     }
 
-    private Renewal renewed(RenewAttachments request) {
+    private Renewal renewed(Caller caller, RenewAttachments request) {
         ClusterImage image = map.image();
         String proof = Sha256.ofText(request.ownerSecret());
         List<Epoch> held = new ArrayList<>();
@@ -279,6 +331,7 @@ public final class ClusterService {
                     image.accessTo(each.volume())
                             .attachment(each.epoch())
                             .filter(a -> a.gateway().equals(request.gateway()))
+                            .filter(a -> caller.mayUse(image, a))
                             .filter(a -> a.ownerProofSha256().equals(proof));
             if (attachment.filter(Attachment::held).isPresent()) {
                 held.add(each.epoch());
@@ -313,9 +366,10 @@ public final class ClusterService {
 
     // ---- signs of life ----
 
-    private CompletableFuture<Void> register(Caller caller, RegisterGateway request) {
+    private CompletableFuture<Void> register(
+            Caller caller, RegisterGateway request, Authenticator.Refusals refusals) {
         Gateway gateway = request.gateway();
-        AttachRights.requireHolder(caller, gateway.name());
+        new AttachRights(caller, Opcode.REGISTER_GATEWAY, refusals).requireHolder(gateway.name());
         requireName("gateway", gateway.name());
         requireLeader();
         upgrade.admit(gateway.name(), request.level());

@@ -4,6 +4,8 @@ import io.mirach.client.routing.ClusterRouting;
 import io.mirach.client.routing.RoutedRequest;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.trust.Caller;
+import io.mirach.model.trust.Permission;
+import io.mirach.model.trust.Role;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.JsonBody;
@@ -14,6 +16,7 @@ import io.mirach.raft.RefusedException;
 import io.mirach.raft.ReplicatedLog;
 import io.mirach.server.metadata.AuditCommand;
 import io.mirach.server.metadata.CheckedOrder;
+import io.mirach.server.metadata.Lapses;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaCommandCodec;
 import io.mirach.server.metadata.MetaReply;
@@ -26,6 +29,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /** This node's way into the meta group, as a member or not. Thread-safe; never blocks. */
 public final class MetaGroup {
@@ -116,7 +120,36 @@ public final class MetaGroup {
     public CompletableFuture<MetaReply> order(
             Caller caller, String action, MetaCommand command, long nowMs) {
         // A new leader may have yet to apply that the cluster is secured.
-        return ready().thenCompose(ready -> propose(audited(caller, action, command, nowMs)));
+        return ready().thenCompose(
+                        ready -> {
+                            MetaCommand entry = audited(caller, action, command, nowMs);
+                            // A tenant's records must not name what others end meanwhile.
+                            boolean endsRights =
+                                    caller.may(Permission.MAINTAIN)
+                                            || (caller.role() == Role.GATEWAY
+                                                    && command instanceof TrustCommand.Redeem);
+                            return entry instanceof AuditCommand.Ordered && endsRights
+                                    ? proposeAndEndLapses(
+                                            command,
+                                            change -> audited(caller, action, change, nowMs))
+                                    : propose(entry);
+                        });
+    }
+
+    /** Below level 4, what rested on a right ends by further entries, each after the one before. */
+    private CompletableFuture<MetaReply> proposeAndEndLapses(
+            MetaCommand command, UnaryOperator<MetaCommand> audited) {
+        MetaState before = state;
+        return propose(audited.apply(command))
+                .thenCompose(
+                        reply -> {
+                            CompletableFuture<MetaReply> last =
+                                    CompletableFuture.completedFuture(reply);
+                            for (MetaCommand end : Lapses.asCommands(before, state)) {
+                                last = last.thenCompose(previous -> propose(audited.apply(end)));
+                            }
+                            return last.thenApply(ended -> reply);
+                        });
     }
 
     /** What {@link #order} logs. */

@@ -83,6 +83,9 @@ public sealed interface AccessCommand extends MetaCommand {
             implements AccessCommand {
         @Override
         public int level() {
+            if (export.tenant().isPresent()) {
+                return ClusterLevel.CHECKS_AT_APPLY;
+            }
             return export.audience().isPresent() ? ClusterLevel.TRUST : 0;
         }
 

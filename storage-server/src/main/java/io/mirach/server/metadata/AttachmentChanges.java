@@ -186,11 +186,7 @@ final class AttachmentChanges {
         VolumeAccess before = image.accessTo(command.volume());
         List<Attachment> which =
                 before.held().filter(a -> a.gateway().equals(command.gateway())).toList();
-        VolumeAccess after =
-                Migrations.endedBy(
-                        revoked(before, which, command.reason())
-                                .withoutExports(e -> e.gateway().equals(command.gateway())),
-                        List.of(command.gateway()));
+        VolumeAccess after = Evictions.without(before, command.gateway(), command.reason());
         if (after.equals(before)) {
             return MetaTransition.unchanged(state);
         }

@@ -76,6 +76,7 @@ import io.mirach.model.ClusterImage;
     @JsonSubTypes.Type(value = AccessCommand.RemoveExport.class, name = "remove-export"),
     @JsonSubTypes.Type(value = NodeCommand.AddGateway.class, name = "add-gateway"),
     @JsonSubTypes.Type(value = NodeCommand.RemoveGateway.class, name = "remove-gateway"),
+    @JsonSubTypes.Type(value = NodeCommand.EvictGateway.class, name = "evict-gateway"),
     @JsonSubTypes.Type(value = LevelCommand.Raising.class, name = "raising"),
     @JsonSubTypes.Type(value = LevelCommand.Raised.class, name = "raised"),
     @JsonSubTypes.Type(value = VolumeCommand.RenameVolume.class, name = "rename-volume"),

@@ -1,6 +1,7 @@
 package io.mirach.server.metadata;
 
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
 import io.mirach.model.Gateway;
 import io.mirach.model.NodeDuty;
@@ -108,6 +109,19 @@ public sealed interface NodeCommand extends MetaCommand {
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return MembershipChanges.removeGateway(state, image, name);
+        }
+    }
+
+    /** A gateway loses its volumes, its orders and its key, and is forgotten. */
+    record EvictGateway(String name, String reason) implements NodeCommand {
+        @Override
+        public int level() {
+            return ClusterLevel.CHECKS_AT_APPLY;
+        }
+
+        @Override
+        public MetaTransition apply(MetaState state, ClusterImage image) {
+            return Evictions.ofGateway(state, image, name, reason);
         }
     }
 }

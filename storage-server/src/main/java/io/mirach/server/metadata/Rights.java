@@ -1,33 +1,161 @@
 package io.mirach.server.metadata;
 
+import io.mirach.model.Audience;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.Export;
+import io.mirach.model.Volume;
 import io.mirach.model.trust.Caller;
+import io.mirach.model.trust.Grant;
+import io.mirach.model.trust.Role;
+import io.mirach.model.trust.Trust;
 import io.mirach.protocol.ErrorCode;
-import java.util.stream.Stream;
+import io.mirach.protocol.MirachException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 
-/** Judges a {@link CheckedOrder} by the state that it is applied to. Pure. */
-final class Rights {
+/**
+ * Judges a {@link CheckedOrder} by the state that it is applied to. A credential's role never
+ * changes, so its permission for the request was settled before the log. All else may have changed
+ * since. Pure.
+ */
+public final class Rights {
     private Rights() {}
 
-    /** What the change makes of the state, or a refusal if the caller has no right to it. */
+    /** What the change makes of the state, or a refusal if the sender has no right to it. */
     static MetaTransition apply(
-            Caller caller, MetaCommand change, MetaState state, ClusterImage image) {
-        MetaTransition done = change.apply(state, image);
-        ClusterImage after = done.next().image().orElseThrow();
-        boolean foreign =
-                caller.role().isTenant()
-                        && after.volumesChangedSince(image).stream()
-                                .flatMap(
-                                        id ->
-                                                Stream.concat(
-                                                        image.volumes().find(id).stream(),
-                                                        after.volumes().find(id).stream()))
-                                .anyMatch(volume -> !caller.isFreeToUse(volume));
-        return foreign
-                ? MetaTransition.refuse(
-                        state,
-                        ErrorCode.FORBIDDEN,
-                        caller.name() + " is confined to project " + caller.tenant().orElseThrow())
-                : done;
+            Caller sender, MetaCommand change, MetaState state, ClusterImage image) {
+        if (state.security().isEmpty()) {
+            return change.apply(state, image);
+        }
+        Trust trust = state.security().get().trust();
+        try {
+            // A code is its own proof.
+            Caller caller = change instanceof TrustCommand.Redeem ? sender : asOfNow(sender, trust);
+            for (MetaCommand part : CommandParts.of(change, MetaCommand.class)) {
+                requireAllowed(caller, part, trust, image);
+            }
+            CommandParts.of(change, Grant.class).forEach(grant -> requireProjects(grant, image));
+            MetaTransition done =
+                    caller.role().isTenant()
+                            ? Confinement.apply(caller, change, state, image)
+                            : change.apply(state, image);
+            if (change instanceof TrustCommand) {
+                requireNoRevokedKey(done.next().security().orElseThrow());
+            }
+            return Lapses.ended(state, done);
+        } catch (MirachException e) {
+            return MetaTransition.refuse(state, e.code(), e.getMessage(), e.remedy());
+        }
+    }
+
+    /** A gateway may have other projects by now. */
+    private static Caller asOfNow(Caller sender, Trust trust) {
+        if (sender.role() == Role.LOCAL || (sender.role() == Role.ANYONE && !trust.closed())) {
+            return sender;
+        }
+        return Optional.ofNullable(trust.grants().get(sender.digest()))
+                .filter(grant -> grant.role() == sender.role())
+                .map(grant -> Caller.of(sender.digest(), grant, sender.address()))
+                .orElseThrow(
+                        () ->
+                                new MirachException(
+                                        ErrorCode.UNAUTHENTICATED,
+                                        sender.described() + " has lost access meanwhile"));
+    }
+
+    private static void requireAllowed(
+            Caller caller, MetaCommand command, Trust trust, ClusterImage image) {
+        if (command instanceof AccessCommand.Attach attach) {
+            image.volumes()
+                    .find(attach.volume())
+                    .ifPresent(volume -> requireAttach(caller, image, volume, attach));
+        } else if (command instanceof AccessCommand.SetExport order) {
+            requireReceivers(caller, order.export(), trust);
+        } else if (command instanceof VolumeCommand.RemoveProject removal) {
+            requireNoMembers(trust, removal.name());
+        }
+    }
+
+    /** Fails unless the caller may attach like that. A volume that it must not see is not there. */
+    public static void requireAttach(
+            Caller caller, ClusterImage image, Volume volume, AccessCommand.Attach attach) {
+        if (!caller.sees(image, volume)) {
+            throw Confinement.noSuchVolume(volume.id());
+        }
+        // An order has done what force or a migration would.
+        boolean ordered =
+                !attach.force()
+                        && attach.migrationWindowMs() == 0
+                        && image.accessTo(volume.id())
+                                .exportAt(attach.gateway())
+                                .filter(order -> order.mode() == attach.mode())
+                                .isPresent();
+        if (!ordered && !caller.isFreeToUse(volume)) {
+            throw new MirachException(
+                            ErrorCode.FORBIDDEN,
+                            caller.described()
+                                    + " has no order to offer volume "
+                                    + volume.name()
+                                    + " like that")
+                    .withRemedy(
+                            "mirach attach " + volume.name() + " --gateway " + attach.gateway());
+        }
+    }
+
+    private static void requireReceivers(Caller caller, Export export, Trust trust) {
+        if (caller.role().isTenant()
+                && trust.keyOf(Role.GATEWAY, export.gateway())
+                        .flatMap(trust::ofKey)
+                        .filter(grant -> grant.covers(caller.tenant().orElseThrow()))
+                        .isEmpty()) {
+            throw new MirachException(
+                    ErrorCode.NO_SUCH_GATEWAY,
+                    "no gateway of this project is named '" + export.gateway() + "'");
+        }
+        for (String client : export.audience().map(Audience::clients).orElse(List.of())) {
+            if (trust.keyOf(Role.CLIENT, client).isEmpty()) {
+                throw new MirachException(
+                        ErrorCode.NO_SUCH_ACCESS, "no client is named '" + client + "'");
+            }
+        }
+    }
+
+    /** Fails with NO_SUCH_PROJECT unless all projects of a grant exist. */
+    private static void requireProjects(Grant grant, ClusterImage image) {
+        for (String project : grant.projects()) {
+            if (!project.equals(Grant.ALL_PROJECTS) && !image.hasProject(project)) {
+                throw new MirachException(
+                        ErrorCode.NO_SUCH_PROJECT, "there is no project '" + project + "'");
+            }
+        }
+    }
+
+    /** Fails with CONFLICT if a key or token would get the next project of that name. */
+    public static void requireNoMembers(Trust trust, String project) {
+        Optional<Grant> member =
+                trust.grants().entrySet().stream()
+                        .filter(each -> each.getValue().projects().contains(project))
+                        .min(Map.Entry.comparingByKey())
+                        .map(Map.Entry::getValue);
+        if (member.isPresent()) {
+            Grant grant = member.get();
+            throw new MirachException(
+                            ErrorCode.CONFLICT,
+                            grant.role().word()
+                                    + " "
+                                    + grant.name()
+                                    + " has access to project "
+                                    + project)
+                    .withRemedy("mirach access revoke " + grant.role().kind() + " " + grant.name());
+        }
+    }
+
+    private static void requireNoRevokedKey(Security security) {
+        if (security.revoked().keySet().stream().anyMatch(security.trust().grants()::containsKey)) {
+            throw new MirachException(
+                            ErrorCode.FORBIDDEN, "this key was revoked, and is never trusted again")
+                    .withRemedy("delete the key and its certificate, and repeat the command");
+        }
     }
 }

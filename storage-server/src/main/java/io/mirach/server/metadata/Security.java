@@ -1,11 +1,15 @@
 package io.mirach.server.metadata;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Trust;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -18,12 +22,15 @@ import java.util.stream.Stream;
  *
  * @param invitations by the digest of a code's secret
  * @param certificates the newest of each machine, by the digest of its key
+ * @param revoked whose each key was that has left the trust, by its digest; from level 4 on
  */
 public record Security(
         Trust trust,
         Authority authority,
         Map<String, Invitation> invitations,
-        Map<String, Issued> certificates) {
+        Map<String, Issued> certificates,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
+                Map<String, String> revoked) {
     /** The name that {@link #revoke} has for one key, token or code. */
     public static final String BY_ID = "id";
 
@@ -40,6 +47,7 @@ public record Security(
     public Security {
         invitations = ClusterImage.shared(invitations);
         certificates = ClusterImage.shared(certificates);
+        revoked = ClusterImage.shared(revoked);
     }
 
     /** The first, which trusts these nodes. */
@@ -49,6 +57,7 @@ public record Security(
                 new Trust(1, clusterId, closed, authority.certificates(), nodes),
                 authority,
                 Map.of(),
+                Map.of(),
                 Map.of());
     }
 
@@ -57,11 +66,12 @@ public record Security(
                 next,
                 authority,
                 invitations,
-                kept(certificates, (digest, issued) -> next.grants().containsKey(digest)));
+                kept(certificates, (digest, issued) -> next.grants().containsKey(digest)),
+                revoked);
     }
 
     private Security keeping(BiPredicate<String, Invitation> chosen) {
-        return new Security(trust, authority, kept(invitations, chosen), certificates);
+        return new Security(trust, authority, kept(invitations, chosen), certificates, revoked);
     }
 
     private Security with(String secretDigest, Invitation invitation) {
@@ -69,7 +79,8 @@ public record Security(
                 trust,
                 authority,
                 ClusterImage.shared(invitations).plus(secretDigest, invitation),
-                certificates);
+                certificates,
+                revoked);
     }
 
     private static <V> Map<String, V> kept(Map<String, V> all, BiPredicate<String, V> chosen) {
@@ -94,7 +105,11 @@ public record Security(
         return next.equals(authority)
                 ? this
                 : new Security(
-                        trust.withAuthority(next.certificates()), next, invitations, certificates);
+                        trust.withAuthority(next.certificates()),
+                        next,
+                        invitations,
+                        certificates,
+                        revoked);
     }
 
     Security certified(String digest, Issued issued) {
@@ -104,7 +119,21 @@ public record Security(
                         trust,
                         authority,
                         invitations,
-                        ClusterImage.shared(certificates).plus(digest, issued));
+                        ClusterImage.shared(certificates).plus(digest, issued),
+                        revoked);
+    }
+
+    /** Remembers the keys that an earlier trust had and this one lacks. */
+    Security withRevokedKeysOf(Trust earlier) {
+        Map<String, String> all = new HashMap<>(revoked);
+        earlier.grants()
+                .forEach(
+                        (digest, grant) -> {
+                            if (grant.role().isMachine() && !trust.grants().containsKey(digest)) {
+                                all.put(digest, grant.role().kind() + " " + grant.name());
+                            }
+                        });
+        return new Security(trust, authority, invitations, certificates, all);
     }
 
     /** Without the codes that are not used yet. */

@@ -12,6 +12,7 @@ import org.pcollections.TreePMap;
  *
  * <pre>
  * trust  authority  invitation/DIGEST  certificate/DIGEST  audit/NUMBER  audit-delivered
+ * revoked/DIGEST  from level 4 on
  * </pre>
  *
  * An instance gathers them as they are read. Confined to one thread.
@@ -21,6 +22,7 @@ final class SecurityRecords {
     private static final String AUTHORITY = "authority";
     private static final String INVITATION = "invitation";
     private static final String CERTIFICATE = "certificate";
+    private static final String REVOKED = "revoked";
     private static final String AUDIT = "audit";
     private static final String DELIVERED = "audit-delivered";
 
@@ -28,6 +30,7 @@ final class SecurityRecords {
     private Optional<Authority> authority = Optional.empty();
     private final Map<String, Invitation> invitations = new HashMap<>();
     private final Map<String, Security.Issued> certificates = new HashMap<>();
+    private final Map<String, String> revoked = new HashMap<>();
     private TreePMap<Long, AuditRecord> audit = TreePMap.empty();
     private long delivered;
 
@@ -47,6 +50,7 @@ final class SecurityRecords {
                     CERTIFICATE,
                     before.map(Security::certificates).orElse(Map.of()),
                     now.certificates());
+            changes.between(REVOKED, before.map(Security::revoked).orElse(Map.of()), now.revoked());
         }
         AuditLog old = from.audit();
         AuditLog log = to.audit();
@@ -70,6 +74,7 @@ final class SecurityRecords {
             case INVITATION -> invitations.put(key[1], MetaRecords.read(value, Invitation.class));
             case CERTIFICATE ->
                     certificates.put(key[1], MetaRecords.read(value, Security.Issued.class));
+            case REVOKED -> revoked.put(key[1], MetaRecords.read(value, String.class));
             case AUDIT ->
                     audit =
                             audit.plus(
@@ -85,7 +90,13 @@ final class SecurityRecords {
 
     Optional<Security> security() {
         return trust.map(
-                known -> new Security(known, authority.orElseThrow(), invitations, certificates));
+                known ->
+                        new Security(
+                                known,
+                                authority.orElseThrow(),
+                                invitations,
+                                certificates,
+                                revoked));
     }
 
     AuditLog audit() {

@@ -177,7 +177,7 @@ public final class ClusterMember implements AutoCloseable {
     private NativeServer startNative(NodeConfig config, EventLoops loops, NodeMetrics metrics)
             throws IOException {
         Map<Opcode, RequestHandler> handlers = new EnumMap<>(replicas.startHandlers());
-        handlers.putAll(metaServices.handlers());
+        handlers.putAll(metaServices.handlers(links.security().refusals()));
         handlers.replaceAll(securityServices::guarded);
         handlers.replaceAll(metrics.requests()::measured);
         handlers.putAll(securityServices.handlers());

@@ -25,6 +25,7 @@ import io.mirach.server.reconcile.GroupSteps;
 import io.mirach.server.reconcile.Reconciler;
 import io.mirach.server.reconcile.VolumeSteps;
 import io.mirach.server.transport.RequestHandler;
+import io.mirach.tls.Authenticator;
 import io.mirach.tls.Keyring;
 import java.time.Clock;
 import java.util.Map;
@@ -138,8 +139,8 @@ final class MetaServices implements MetadataStateMachine.Listener {
                         Clock.systemUTC()));
     }
 
-    Map<Opcode, RequestHandler> handlers() {
-        return service.handlers();
+    Map<Opcode, RequestHandler> handlers(Authenticator.Refusals refusals) {
+        return service.handlers(refusals);
     }
 
     Reconciler reconciler() {

@@ -9,6 +9,7 @@ import io.mirach.admin.access.FoundRequest;
 import io.mirach.admin.access.FoundingView;
 import io.mirach.admin.access.JoinRequest;
 import io.mirach.admin.access.JoinView;
+import io.mirach.admin.access.MachineJoin;
 import io.mirach.admin.access.NodeJoinRequest;
 import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Sha256;
@@ -17,7 +18,6 @@ import io.mirach.protocol.MirachException;
 import io.mirach.server.admin.ClusterFormation;
 import io.mirach.tls.JoinCode;
 import io.mirach.tls.Keyring;
-import io.mirach.tls.Pem;
 import java.io.IOException;
 import java.security.PublicKey;
 import java.time.Clock;
@@ -81,12 +81,14 @@ final class NodeFormation implements ClusterFormation {
                     .withRemedy("use it on the node that is to join");
         }
         JoinView joined =
-                AccessClient.of(code)
-                        .join(
+                MachineJoin.redeem(
+                        code,
+                        keyring,
+                        own ->
                                 new JoinRequest(
                                         code.secret(),
                                         config.name(),
-                                        Pem.of(key),
+                                        own,
                                         security.hosts(),
                                         identity.clusterId()));
         founding.end();

@@ -37,7 +37,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 public final class VolumeGuard {
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
-    // An epoch stays its holder's. The right to snapshots can end.
+    // An epoch stays its holder's until placement groups fence it. Nothing fences snapshots.
     private static final long SNAPSHOT_RIGHT_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final int MAX_KEPT = 65_536;
 
@@ -50,7 +50,11 @@ public final class VolumeGuard {
 
     private record Asked(String callerDigest, BlockUse use) {}
 
-    private record Verdict(CompletableFuture<Void> allowed, long atNanos) {}
+    private record Verdict(
+            CompletableFuture<Void> allowed,
+            long atNanos,
+            long mapVersion,
+            List<String> projects) {}
 
     private final ClusterMap map;
     private final MetaGroup meta;
@@ -116,18 +120,25 @@ public final class VolumeGuard {
         Verdict known = verdicts.get(asked);
         if (known != null
                 && !known.allowed().isCompletedExceptionally()
-                && (use.epoch() != 0
-                        || System.nanoTime() - known.atNanos() < SNAPSHOT_RIGHT_NANOS)) {
+                && ((use.epoch() != 0 && use.base() == 0) || isRecent(known, caller))) {
             return known.allowed();
         }
         if (verdicts.size() >= MAX_KEPT) {
             verdicts.clear();
         }
+        long mapVersion = map.image().version();
         CompletableFuture<Void> allowed =
                 askMember(new Question(caller, use, false))
                         .exceptionallyCompose(doubt -> askLeader(new Question(caller, use, true)));
-        verdicts.put(asked, new Verdict(allowed, System.nanoTime()));
+        verdicts.put(asked, new Verdict(allowed, System.nanoTime(), mapVersion, caller.projects()));
         return allowed;
+    }
+
+    /** A node without the whole map does not see a volume move, and goes by the time. */
+    private boolean isRecent(Verdict known, Caller caller) {
+        return known.mapVersion() == map.image().version()
+                && known.projects().equals(caller.projects())
+                && System.nanoTime() - known.atNanos() < SNAPSHOT_RIGHT_NANOS;
     }
 
     private CompletableFuture<Void> askMember(Question question) {
@@ -184,6 +195,7 @@ public final class VolumeGuard {
         Volume volume =
                 image.volumes()
                         .find(new VolumeId(use.volume()))
+                        .filter(found -> found.state() != Volume.State.DELETING)
                         .orElseThrow(
                                 () ->
                                         new MirachException(
@@ -196,12 +208,13 @@ public final class VolumeGuard {
             Attachment attachment =
                     image.accessTo(volume.id())
                             .attachment(new Epoch(use.epoch()))
+                            .filter(Attachment::held)
                             .orElseThrow(
                                     () ->
                                             new MirachException(
                                                     ErrorCode.FENCED,
                                                     "epoch " + use.epoch() + " has ended"));
-            allowed = caller.isHolder(attachment.gateway());
+            allowed = caller.mayUse(image, attachment);
         }
         if (allowed && use.base() != 0 && !hasSnapshot(volume, use.base())) {
             allowed =

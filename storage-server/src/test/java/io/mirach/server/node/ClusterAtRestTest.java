@@ -164,7 +164,7 @@ class ClusterAtRestTest {
         }
 
         void hear(Opcode opcode, Object message) {
-            service.handlers()
+            service.handlers((caller, action, code) -> {})
                     .get(opcode)
                     .handle(Caller.anyone(""), JsonBody.encode(message, ByteBufAllocator.DEFAULT))
                     .join()
@@ -328,7 +328,7 @@ class ClusterAtRestTest {
         duty("node-3", NodeDuty.FULL.inMaintenanceUntil(begunAtMs + 60_000));
         CompletableFuture<?> attached =
                 leader.service
-                        .handlers()
+                        .handlers((caller, action, code) -> {})
                         .get(Opcode.ATTACH)
                         .handle(
                                 Caller.anyone(""),

@@ -8,6 +8,7 @@ import io.mirach.admin.access.FoundRequest;
 import io.mirach.admin.access.GrantRequest;
 import io.mirach.admin.access.JoinRequest;
 import io.mirach.admin.access.JoinView;
+import io.mirach.admin.access.MachineJoin;
 import io.mirach.admin.access.NodeJoinRequest;
 import io.mirach.client.MirachClient;
 import io.mirach.client.MirachClientConfig;
@@ -151,14 +152,12 @@ final class ClosedCluster implements AutoCloseable {
                         access().invite(GrantRequest.of(Role.GATEWAY, name, projects)).code());
         Keyring keyring = gatewayKeyring(name);
         JoinView joined =
-                AccessClient.of(code)
-                        .join(
+                MachineJoin.redeem(
+                        code,
+                        keyring,
+                        own ->
                                 new JoinRequest(
-                                        code.secret(),
-                                        name,
-                                        Pem.of(keyring.makeKey().getPublic()),
-                                        List.of(),
-                                        Optional.empty()));
+                                        code.secret(), name, own, List.of(), Optional.empty()));
         keyring.join(joined.trust(), joined.certificate());
         return Credentials.ofMachine(keyring);
     }

@@ -36,6 +36,7 @@ import io.mirach.model.VolumeLabels;
 import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Role;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.GetMap;
 import io.mirach.protocol.cluster.MapScope;
@@ -338,16 +339,25 @@ class PermissionsIT {
     @Test
     void aRevokedTokenLosesTheConnectionsThatItHas() throws Exception {
         create(cluster.admin(), "shared", VolumeLabels.DEFAULT_PROJECT);
+        Credentials olga = cluster.user(Role.OPERATOR, "olga");
         AttachedVolume volume =
-                done(
-                        cluster.client("transfer", cluster.user(Role.OPERATOR, "olga"))
-                                .attach("shared", Attachment.Mode.READ_WRITE));
+                done(cluster.client("transfer", olga).attach("shared", Attachment.Mode.READ_WRITE));
         write(volume, 0, 1);
 
         cluster.access().revoke("user", "olga", false);
 
+        for (HttpEndpoint node : cluster.admin().endpoints()) {
+            await().atMost(ClosedCluster.SOON)
+                    .until(
+                            () -> codeOf(cluster.as(olga).at(node)::cluster),
+                            ErrorCode.UNAUTHENTICATED::equals);
+        }
+        assertThat(codeOf(() -> read(volume, 0))).isEqualTo(ErrorCode.UNAUTHENTICATED);
         await().atMost(ClosedCluster.SOON)
-                .until(() -> codeOf(() -> read(volume, 0)), ErrorCode.UNAUTHENTICATED::equals);
+                .untilAsserted(
+                        () ->
+                                assertThat(cluster.admin().attachments())
+                                        .noneMatch(held -> held.volume().equals("shared")));
     }
 
     @Test

@@ -5,9 +5,8 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.Project;
 import io.mirach.model.VolumeLabels;
-import io.mirach.protocol.ErrorCode;
-import io.mirach.protocol.MirachException;
 import io.mirach.server.admin.leader.MetaLeader;
+import io.mirach.server.metadata.Rights;
 import io.mirach.server.metadata.VolumeCommand;
 import java.util.List;
 import java.util.Optional;
@@ -51,26 +50,9 @@ public final class ProjectAdmin {
 
     public void remove(String name) {
         leader.readyImage();
-        // They would get the next project of that name.
-        leader.state().security().stream()
-                .flatMap(security -> security.trust().grants().values().stream())
-                .filter(grant -> grant.projects().contains(name))
-                .findFirst()
-                .ifPresent(
-                        grant -> {
-                            throw new MirachException(
-                                            ErrorCode.CONFLICT,
-                                            grant.role().word()
-                                                    + " "
-                                                    + grant.name()
-                                                    + " has access to project "
-                                                    + name)
-                                    .withRemedy(
-                                            "mirach access revoke "
-                                                    + grant.role().kind()
-                                                    + " "
-                                                    + grant.name());
-                        });
+        leader.state()
+                .security()
+                .ifPresent(security -> Rights.requireNoMembers(security.trust(), name));
         leader.change(new VolumeCommand.RemoveProject(name));
     }
 }

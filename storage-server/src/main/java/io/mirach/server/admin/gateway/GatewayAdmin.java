@@ -2,14 +2,18 @@ package io.mirach.server.admin.gateway;
 
 import io.mirach.admin.GatewayView;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
+import io.mirach.model.trust.Permission;
+import io.mirach.model.trust.Role;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.metadata.AccessCommand;
 import io.mirach.server.metadata.NodeCommand;
+import io.mirach.server.metadata.TrustCommand;
 import java.util.List;
 
 /** What administrators do with gateways; on the meta leader. Blocks. Thread-safe. */
@@ -77,13 +81,21 @@ public final class GatewayAdmin {
     }
 
     /**
-     * Removes a gateway, and withdraws its orders to offer volumes.
+     * Removes a gateway and its key, also one that never started, and withdraws its orders to offer
+     * volumes.
      *
      * @param force also if it is up or holds volumes: they are taken from it
      */
     public void remove(String name, boolean force) throws InterruptedException {
         ClusterImage image = leader.readyImage();
-        if (!image.gateways().containsKey(name)) {
+        boolean registered = image.gateways().containsKey(name);
+        TrustCommand revocation = new TrustCommand.Revoke(Role.GATEWAY.kind(), name);
+        boolean trusted =
+                leader.state()
+                        .security()
+                        .filter(known -> !revocation.change(known).equals(known))
+                        .isPresent();
+        if (!registered && !(trusted && leader.caller().may(Permission.GRANT))) {
             throw new MirachException(
                             ErrorCode.NO_SUCH_GATEWAY, "no gateway is named '" + name + "'")
                     .withRemedy("mirach gateway ls");
@@ -92,18 +104,25 @@ public final class GatewayAdmin {
         if (!force) {
             requireGone(image, name);
         }
-        for (VolumeAccess access : image.access().values()) {
+        String why = "an operator removed gateway " + name + " by force";
+        if (force && leader.level().inForce() >= ClusterLevel.CHECKS_AT_APPLY) {
+            leader.change(new NodeCommand.EvictGateway(name, why));
+            return;
+        }
+        // The key goes first, so that the gateway cannot attach again between the steps.
+        if (trusted && (force || !registered)) {
+            leader.changeTrust(revocation);
+        }
+        for (VolumeAccess access : (force ? leader.image() : image).access().values()) {
             if (access.heldBy(name).isPresent()) {
-                leader.change(
-                        new AccessCommand.Revoke(
-                                access.volume(),
-                                name,
-                                "an operator removed gateway " + name + " by force"));
+                leader.change(new AccessCommand.Revoke(access.volume(), name, why));
             } else if (access.exportAt(name).isPresent()) {
                 leader.change(new AccessCommand.RemoveExport(access.volume(), name));
             }
         }
-        leader.change(new NodeCommand.RemoveGateway(name));
+        if (registered) {
+            leader.change(new NodeCommand.RemoveGateway(name));
+        }
     }
 
     private void requireGone(ClusterImage image, String name) throws InterruptedException {
@@ -125,6 +144,9 @@ public final class GatewayAdmin {
                                     + " --gateway "
                                     + name
                                     + "; or add --force, which takes them from it");
+        }
+        if (!image.gateways().containsKey(name)) {
+            return;
         }
         awaitHeard(List.of(name));
         if (observations.isGatewayUp(name)) {

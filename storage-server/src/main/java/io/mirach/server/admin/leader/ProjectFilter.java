@@ -51,7 +51,8 @@ final class ProjectFilter {
         VolumeTable volumes = VolumeTable.EMPTY;
         AccessTable access = AccessTable.EMPTY;
         for (Volume volume : whole.volumes().values()) {
-            if (volume.project().equals(project)) {
+            // One that is being deleted may be of an earlier project of that name.
+            if (volume.project().equals(project) && volume.state() != Volume.State.DELETING) {
                 volumes = volumes.with(volume);
                 access =
                         whole.access().containsKey(volume.id())

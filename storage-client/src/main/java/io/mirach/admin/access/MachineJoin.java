@@ -1,0 +1,36 @@
+package io.mirach.admin.access;
+
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import io.mirach.tls.JoinCode;
+import io.mirach.tls.Keyring;
+import io.mirach.tls.Pem;
+import java.security.KeyPair;
+import java.util.function.Function;
+
+/** How a node or gateway uses its code. Blocks. */
+public final class MachineJoin {
+    private MachineJoin() {}
+
+    /**
+     * Has the cluster trust the keyring's key, or a new one if it has revoked that.
+     *
+     * @param request for a public key in PEM
+     */
+    public static JoinView redeem(
+            JoinCode code, Keyring keyring, Function<String, JoinRequest> request) {
+        Function<KeyPair, JoinView> join =
+                key -> AccessClient.of(code).join(request.apply(Pem.of(key.getPublic())));
+        try {
+            return join.apply(keyring.makeKey());
+        } catch (MirachException e) {
+            if (e.code() != ErrorCode.FORBIDDEN) {
+                throw e;
+            }
+        }
+        KeyPair next = Pem.newKey();
+        JoinView joined = join.apply(next);
+        keyring.replaceKey(next, joined.certificate());
+        return joined;
+    }
+}
