@@ -1,5 +1,7 @@
 package io.mirach.transfer;
 
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -19,5 +21,12 @@ record ImagePart(ImageSource source, long offsetBytes, long sizeBytes) {
         boolean within = at >= 0 && at <= sizeBytes - lengthBytes;
         byte[] bytes = within ? source.readAt(offsetBytes + at, lengthBytes) : new byte[0];
         return ByteBuffer.wrap(bytes.length == lengthBytes ? bytes : new byte[0]).order(order);
+    }
+
+    /** The error for an image that is not whole. */
+    MirachException damaged(String why) {
+        return new MirachException(
+                        ErrorCode.MALFORMED, source.name() + " is damaged or cut short: " + why)
+                .withRemedy("get the file again, and compare its checksum");
     }
 }

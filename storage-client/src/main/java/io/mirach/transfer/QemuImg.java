@@ -28,6 +28,7 @@ import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.DoubleConsumer;
 import java.util.regex.Matcher;
@@ -42,6 +43,8 @@ final class QemuImg {
     private static final String PROGRAM = "qemu-img";
     private static final Duration GRACE = Duration.ofSeconds(5);
     private static final Pattern PROGRESS = Pattern.compile("\\(([0-9.]+)/100%\\)");
+    private static final Pattern STORED =
+            Pattern.compile("\"length\": (\\d+),.*\"data\": true,.*\"offset\": (\\d+)");
     private static final int CHECK_FOUND_LEAKS = 3;
     private static final int CHECK_NOT_SUPPORTED = 63;
 
@@ -59,19 +62,14 @@ final class QemuImg {
     static long checkedSizeBytes(ImagePart image, ImageFormat format)
             throws IOException, InterruptedException {
         String node = node(image, format);
-        Tool.Outcome check = Tool.run(List.of(PROGRAM, "check", "--output=json", node));
-        if (check.exitCode() != 0
-                && check.exitCode() != CHECK_FOUND_LEAKS
-                && check.exitCode() != CHECK_NOT_SUPPORTED) {
-            String first = check.complaint().lines().findFirst().orElse(check.output().strip());
-            throw new MirachException(
-                            ErrorCode.MALFORMED,
-                            image.source().name() + " is damaged or cut short: " + first)
-                    .withRemedy("get the file again, and compare its checksum");
+        if (format != ImageFormat.QCOW2 || !new Qcow2Tables(image).hasOldReferenceCounts()) {
+            checkConsistent(image, format, node);
         }
-        String said = run(List.of(PROGRAM, "info", "--output=json", node), line -> {});
+        checkDataIsThere(image, node);
+        StringBuilder said = new StringBuilder();
+        run(List.of(PROGRAM, "info", "--output=json", node), said::append);
         try {
-            JsonNode info = Json.mapper().readTree(said);
+            JsonNode info = Json.mapper().readTree(said.toString());
             if (info.has("backing-filename")) {
                 throw new MirachException(
                         ErrorCode.INVALID_ARGUMENT,
@@ -79,8 +77,53 @@ final class QemuImg {
             }
             return info.path("virtual-size").asLong();
         } catch (JsonProcessingException e) {
-            throw new MirachException(
-                    ErrorCode.INTERNAL, "qemu-img told no JSON: " + said.strip(), e);
+            throw new MirachException(ErrorCode.INTERNAL, "qemu-img told no JSON: " + said, e);
+        }
+    }
+
+    private static void checkConsistent(ImagePart image, ImageFormat format, String node)
+            throws IOException, InterruptedException {
+        Tool.Outcome check = Tool.run(List.of(PROGRAM, "check", "--output=json", node));
+        if (check.exitCode() != 0
+                && check.exitCode() != CHECK_FOUND_LEAKS
+                && check.exitCode() != CHECK_NOT_SUPPORTED) {
+            MirachException damaged =
+                    image.damaged(
+                            check.complaint()
+                                    .lines()
+                                    .findFirst()
+                                    .orElse(check.output().replaceAll("\\s+", " ")));
+            // Its log may still have to be replayed.
+            throw format == ImageFormat.VHDX
+                    ? damaged.withRemedy(
+                            damaged.remedy()
+                                    + "; if its machine was switched off hard, repair a copy:"
+                                    + " qemu-img check -f vhdx -r all COPY")
+                    : damaged;
+        }
+    }
+
+    /** {@code qemu-img check} finds only clusters that are missing whole. */
+    private static void checkDataIsThere(ImagePart image, String node)
+            throws IOException, InterruptedException {
+        AtomicLong endBytes = new AtomicLong();
+        Tool.Outcome map =
+                Tool.run(
+                        List.of(PROGRAM, "map", "--output=json", node),
+                        line -> {
+                            Matcher run = STORED.matcher(line);
+                            if (run.find()) {
+                                long end =
+                                        Long.parseLong(run.group(1)) + Long.parseLong(run.group(2));
+                                endBytes.accumulateAndGet(end, Math::max);
+                            }
+                        });
+        if (map.exitCode() != 0) {
+            throw image.damaged(map.complaint());
+        }
+        if (endBytes.get() > image.sizeBytes()) {
+            throw image.damaged(
+                    "it has " + image.sizeBytes() + " bytes, and its data ends at " + endBytes);
         }
     }
 
@@ -262,8 +305,7 @@ final class QemuImg {
         return URLEncoder.encode(socket.toString(), StandardCharsets.UTF_8).replace("+", "%20");
     }
 
-    /** What it printed. */
-    private static String run(List<String> command, Consumer<String> lines)
+    private static void run(List<String> command, Consumer<String> lines)
             throws IOException, InterruptedException {
         Tool.Outcome outcome = Tool.run(command, lines);
         if (outcome.exitCode() != 0) {
@@ -272,7 +314,6 @@ final class QemuImg {
                     full ? ErrorCode.NO_SPACE : ErrorCode.INVALID_ARGUMENT,
                     "qemu-img failed: " + outcome.complaint());
         }
-        return outcome.output();
     }
 
     private record OneVolume(VolumeIo volume) implements ExportCatalog {

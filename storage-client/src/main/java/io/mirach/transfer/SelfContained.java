@@ -67,13 +67,6 @@ final class SelfContained {
                 .withRemedy("merge it with its parent where it comes from, and import the result");
     }
 
-    private MirachException cut(String what) {
-        return new MirachException(
-                        ErrorCode.MALFORMED,
-                        image.source().name() + " is damaged or cut short: " + what)
-                .withRemedy("get the file again, and compare its checksum");
-    }
-
     private ByteBuffer header(int lengthBytes, ByteOrder order) throws IOException {
         return need(0, lengthBytes, order);
     }
@@ -81,7 +74,7 @@ final class SelfContained {
     private ByteBuffer need(long at, int lengthBytes, ByteOrder order) throws IOException {
         ByteBuffer bytes = image.read(at, lengthBytes, order);
         if (bytes.capacity() < lengthBytes) {
-            throw cut("it ends in its own description");
+            throw image.damaged("it ends in its own description");
         }
         return bytes;
     }
@@ -95,6 +88,7 @@ final class SelfContained {
         if (hasFeatures && (header.getLong(72) & 0x4) != 0) {
             throw namesOthers("its data is in another file", ImageFormat.QCOW2);
         }
+        new Qcow2Tables(image).checkWhole();
     }
 
     private void qed() throws IOException {
@@ -118,7 +112,7 @@ final class SelfContained {
                     "it is one of several extents; another file says how they belong together");
         }
         if (descriptorBytes < 0 || descriptorBytes > MAX_VMDK_DESCRIPTOR_BYTES) {
-            throw cut("its descriptor has " + descriptorBytes + " bytes");
+            throw image.damaged("its descriptor has " + descriptorBytes + " bytes");
         }
         String descriptor =
                 StandardCharsets.ISO_8859_1
@@ -149,7 +143,7 @@ final class SelfContained {
     private void vhd() throws IOException {
         ByteBuffer footer = need(image.sizeBytes() - 512, 512, BIG_ENDIAN);
         if (!Content.VHD.isAtEndOf(footer.array())) {
-            throw cut("a VHD image ends with a description of itself, and this does not");
+            throw image.damaged("a VHD image ends with a description of itself, and this does not");
         }
         if (footer.getInt(60) == VHD_DIFFERENCING) {
             throw differencing();
@@ -166,11 +160,15 @@ final class SelfContained {
         long blockBytes = (header.getInt(376) & 0xffffffffL) + (header.getInt(380) & 0xffffffffL);
         long blocks = header.getInt(388) & 0xffffffffL;
         if (dataAt + blocks * blockBytes > image.sizeBytes()) {
-            throw cut("it says that it has " + blocks + " blocks, and has fewer");
+            throw image.damaged("it says that it has " + blocks + " blocks, and has fewer");
         }
     }
 
     private void vhdx() throws IOException {
+        if (image.sizeBytes() % 512 != 0) {
+            // qemu-img checks its blocks against a size that is rounded up.
+            throw image.damaged("it ends within a sector");
+        }
         // A table of regions leads to that of the metadata, and that to the parameters.
         ByteBuffer regions = need(VHDX_REGIONS, VHDX_TABLE_BYTES, LITTLE_ENDIAN);
         long metadata = regions.getLong(entry(regions, 16, regions.getInt(8), VHDX_METADATA) + 16);
@@ -191,6 +189,6 @@ final class SelfContained {
                 return at;
             }
         }
-        throw cut("a part of its description is missing");
+        throw image.damaged("a part of its description is missing");
     }
 }

@@ -34,11 +34,13 @@ final class Tool {
 
     /** Fails with INVALID_CONFIG if the program cannot be run. */
     static Outcome run(List<String> command) throws IOException, InterruptedException {
-        return run(command, line -> {});
+        StringBuilder all = new StringBuilder();
+        Outcome outcome = run(command, line -> all.append(line).append('\n'));
+        return new Outcome(outcome.exitCode(), all.toString(), outcome.complaint());
     }
 
     /**
-     * As {@link #run(List)}.
+     * As {@link #run(List)}, for output of any length: the outcome has none of it.
      *
      * @param lines told each line of the output as it comes, on another thread; a carriage return
      *     ends one, too
@@ -47,24 +49,21 @@ final class Tool {
             throws IOException, InterruptedException {
         Process process = start(command);
         try {
-            CompletableFuture<String> output =
+            CompletableFuture<Void> output =
                     inBackground(() -> follow(process.inputReader(UTF_8), lines));
             CompletableFuture<String> complaint = textInBackground(process.getErrorStream());
             int exitCode = process.waitFor();
             checkNotKilled(command.get(0), exitCode);
-            return new Outcome(exitCode, output.join(), complaint.join().strip());
+            output.join();
+            return new Outcome(exitCode, "", complaint.join().strip());
         } finally {
             process.destroyForcibly();
         }
     }
 
-    private static String follow(BufferedReader output, Consumer<String> lines) throws IOException {
-        StringBuilder all = new StringBuilder();
-        for (String line = output.readLine(); line != null; line = output.readLine()) {
-            lines.accept(line);
-            all.append(line).append('\n');
-        }
-        return all.toString();
+    private static Void follow(BufferedReader output, Consumer<String> lines) {
+        output.lines().forEach(lines);
+        return null;
     }
 
     /** Starts it with nothing to read. */

@@ -94,6 +94,8 @@ class QemuImgTest {
     @CsvSource({
         "QCOW2, qcow2, compat=1.1",
         "QCOW2, qcow2, compat=0.10",
+        "QCOW2, qcow2, extended_l2=on",
+        "QCOW2, qcow2, preallocation=metadata",
         "VMDK, vmdk, subformat=monolithicSparse",
         "VMDK, vmdk, subformat=streamOptimized",
         "VHD, vpc, 'subformat=dynamic,force_size=on'",
@@ -120,6 +122,70 @@ class QemuImgTest {
                     .as("without one part in %d", part)
                     .isInstanceOf(MirachException.class);
         }
+        assertNoCutChangesTheDisk(image, format, 1, 512, 32 << 10);
+    }
+
+    /** A cut that takes only padding does no harm. */
+    private void assertNoCutChangesTheDisk(Path image, ImageFormat format, int... cuts)
+            throws Exception {
+        byte[] bytes = Files.readAllBytes(image);
+        for (int cut : cuts) {
+            Path rest =
+                    Files.write(folder.resolve("cut"), Arrays.copyOf(bytes, bytes.length - cut));
+            try {
+                assertThat(Arrays.mismatch(imported(rest, format), disk))
+                        .as("first wrong byte without the last %d", cut)
+                        .isEqualTo(-1);
+            } catch (MirachException refused) {
+                assertThat(refused.code()).isIn(ErrorCode.MALFORMED, ErrorCode.INVALID_ARGUMENT);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"zlib", "zstd"})
+    void aCutInACompressedClusterIsFound(String compression) throws Exception {
+        // With few symbols, zeroes in place of the missing bytes unpack without an error.
+        Random random = new Random(4);
+        for (int at = DISK_BYTES - (64 << 10); at < DISK_BYTES; at++) {
+            disk[at] = (byte) random.nextInt(64);
+        }
+        Path raw = Files.write(folder.resolve("disk.raw"), disk);
+        Path image = folder.resolve("packed");
+        ClientTool.run(
+                        "qemu-img",
+                        "convert",
+                        "-cOqcow2",
+                        "-ocompression_type=" + compression,
+                        raw.toString(),
+                        image.toString())
+                .succeeded();
+
+        assertThat(imported(image, ImageFormat.QCOW2)).isEqualTo(disk);
+        assertNoCutChangesTheDisk(image, ImageFormat.QCOW2, 1, 511, 1024, 32 << 10);
+    }
+
+    @Test
+    void aCutInATableIsFound() throws Exception {
+        Path image = image("disk", "qcow2");
+        ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(image));
+        int table = (int) bytes.getLong((int) bytes.getLong(40));
+        Files.write(image, Arrays.copyOf(bytes.array(), table + 4));
+
+        assertRefused(ErrorCode.MALFORMED, "tables", image, ImageFormat.QCOW2);
+    }
+
+    @Test
+    void oldReferenceCountsAreNoDamageInADirtyImage() throws Exception {
+        Path image = image("disk", "qcow2", "lazy_refcounts=on");
+        ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(image));
+        long counts = bytes.getLong((int) bytes.getLong(48));
+        overwrite(image, counts + 10, 0, 0, 0, 0);
+        assertRefused(ErrorCode.MALFORMED, "refcount", image, ImageFormat.QCOW2);
+
+        overwrite(image, 79, 1);
+        assertThat(imported(image, ImageFormat.QCOW2)).isEqualTo(disk);
+        assertNoCutChangesTheDisk(image, ImageFormat.QCOW2, 1, 128 << 10);
     }
 
     @ParameterizedTest
