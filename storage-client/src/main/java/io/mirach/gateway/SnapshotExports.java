@@ -12,6 +12,7 @@ import io.mirach.nbd.NbdExport;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.cluster.MapScope;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -60,19 +61,14 @@ final class SnapshotExports {
                                 .comparableWith(bitmaps(volume, s -> s.id() != snapshot.id())));
     }
 
-    /** A snapshot that is not known here is looked up. */
+    /** Not by the map that is here: under the same name there may have been another snapshot. */
     private CompletableFuture<Optional<ExportDescription>> find(
             SnapshotName name, BiFunction<Volume, Snapshot, ExportDescription> view) {
-        Optional<ExportDescription> known = findIn(client.image(), name, view);
-        return known.isPresent()
-                ? CompletableFuture.completedFuture(known)
-                : client.lookUp(name.volume(), image -> findIn(image, name, view));
+        return client.lookUp(name.volume(), image -> findIn(image, name, view));
     }
 
-    private Optional<ExportDescription> findIn(
-            ClusterImage image,
-            SnapshotName name,
-            BiFunction<Volume, Snapshot, ExportDescription> view) {
+    private <T> Optional<T> findIn(
+            ClusterImage image, SnapshotName name, BiFunction<Volume, Snapshot, T> view) {
         return image.volumeNamed(name.volume())
                 .filter(volume -> mayServe.test(image, volume))
                 .flatMap(
@@ -100,23 +96,39 @@ final class SnapshotExports {
                 .toList();
     }
 
-    CompletableFuture<NbdExport> open(SnapshotName name) {
-        return describe(name)
-                .thenCompose(
-                        found -> {
-                            ExportDescription description =
-                                    found.orElseThrow(
-                                            () ->
-                                                    new MirachException(
-                                                            ErrorCode.NO_SUCH_SNAPSHOT,
-                                                            "no export is named '" + name + "'"));
-                            return client.openSnapshot(name)
-                                    .thenApply(snapshot -> export(description, snapshot));
-                        });
+    private record Offered(long id, ExportDescription description) {
+        Offered(Volume volume, Snapshot snapshot) {
+            this(snapshot.id(), describe(volume, snapshot));
+        }
     }
 
-    private static NbdExport export(ExportDescription description, OpenSnapshot snapshot) {
-        NbdExport hold = new NbdExport(description, snapshot, left -> snapshot.close());
+    CompletableFuture<NbdExport> open(SnapshotName name) {
+        return client.newestImage(MapScope.ofName(name.volume()))
+                .thenApply(
+                        image ->
+                                findIn(image, name, Offered::new)
+                                        .orElseThrow(
+                                                () ->
+                                                        new MirachException(
+                                                                ErrorCode.NO_SUCH_SNAPSHOT,
+                                                                "no export is named '"
+                                                                        + name
+                                                                        + "'")))
+                .thenCompose(
+                        offered ->
+                                client.openSnapshot(name)
+                                        .thenApply(snapshot -> export(offered, snapshot)));
+    }
+
+    private static NbdExport export(Offered offered, OpenSnapshot snapshot) {
+        // Size, content and the right to serve it must all be of one snapshot.
+        if (snapshot.id() != offered.id()) {
+            snapshot.close();
+            throw new MirachException(
+                    ErrorCode.NO_SUCH_SNAPSHOT,
+                    snapshot.name() + " was replaced while it was opened");
+        }
+        NbdExport hold = new NbdExport(offered.description(), snapshot, left -> snapshot.close());
         snapshot.closed()
                 .whenComplete(
                         (closed, failure) -> {

@@ -49,6 +49,7 @@ final class FakeCluster implements MirachClient {
     private ClusterImage image;
     private ClusterImage newest;
     private FakeSnapshot openedSnapshot;
+    private Runnable beforeOpening = () -> {};
     private boolean holdingAttaches;
     private ErrorCode attachFailure = ErrorCode.OK;
     private boolean unreachable;
@@ -310,6 +311,20 @@ final class FakeCluster implements MirachClient {
         publish();
     }
 
+    /** Takes a volume's only snapshot anew, with twice the size. The gateway's map stands still. */
+    synchronized void retakeUnseen(String volume, String name) {
+        ClusterImage seen = image;
+        Volume before = volumes.get(idOf(volume));
+        volumes.put(before.id(), before.with(before.head(), List.of(), Optional.empty()));
+        resize(volume, 2 * before.sizeBytes(), false);
+        addSnapshot(volume, name, Snapshot.State.READY);
+        image = seen;
+    }
+
+    synchronized void beforeOpening(Runnable change) {
+        beforeOpening = change;
+    }
+
     /** The snapshot that was opened last. */
     synchronized FakeSnapshot openedSnapshot() {
         return openedSnapshot;
@@ -318,8 +333,15 @@ final class FakeCluster implements MirachClient {
     @Override
     public synchronized CompletableFuture<OpenSnapshot> openSnapshot(SnapshotName name) {
         events.add("open " + name);
+        beforeOpening.run();
+        long id =
+                newest.volumeNamed(name.volume())
+                        .flatMap(volume -> volume.snapshotNamed(name.name()))
+                        .orElseThrow()
+                        .id();
         openedSnapshot =
-                new FakeSnapshot(1, newContent(name.toString(), true), () -> note("close " + name));
+                new FakeSnapshot(
+                        id, newContent(name.toString(), true), () -> note("close " + name));
         return CompletableFuture.completedFuture(openedSnapshot);
     }
 

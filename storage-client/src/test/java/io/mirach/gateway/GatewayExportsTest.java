@@ -1,6 +1,7 @@
 package io.mirach.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mirach.model.Attachment.Mode;
 import io.mirach.model.Snapshot;
@@ -401,6 +402,20 @@ class GatewayExportsTest {
             client.go("alpha@monday");
             assertThat(client.refusal()).contains("no export named 'alpha@monday'");
         }
+    }
+
+    @Test
+    void aSnapshotNeverHasTheSizeOfAnEarlierOneOfItsName() {
+        GatewayExports exports = exports(true);
+        cluster.addSnapshot("beta", "nightly", Snapshot.State.READY);
+        cluster.retakeUnseen("beta", "nightly");
+        assertThat(exports.describe("beta@nightly").join().orElseThrow().sizeBytes())
+                .isEqualTo(FakeCluster.SIZE_BYTES);
+        cluster.retakeUnseen("beta", "nightly");
+        assertThat(exports.open("beta@nightly").join().description().sizeBytes())
+                .isEqualTo(2 * FakeCluster.SIZE_BYTES);
+        cluster.beforeOpening(() -> cluster.retakeUnseen("beta", "nightly"));
+        assertThatThrownBy(exports.open("beta@nightly")::join).hasMessageContaining("replaced");
     }
 
     @Test
