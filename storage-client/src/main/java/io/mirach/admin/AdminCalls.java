@@ -12,6 +12,7 @@ import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpTimeoutException;
 import java.nio.channels.UnresolvedAddressException;
 import java.time.Duration;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.StringJoiner;
@@ -23,17 +24,29 @@ import javax.net.ssl.SSLHandshakeException;
 
 /** Makes {@link AdminCall}s, and fails as {@link AdminClient} says. Blocks; thread-safe. */
 public final class AdminCalls {
+    private static final AdminCall PROBE = AdminCall.get("/healthz");
     private static final int PAGE_LIMIT = 1000;
     private static final Pattern NEXT = Pattern.compile("<(/v1/[^>]*)>; rel=\"next\"");
 
     private final Doors doors;
     private final Duration readTimeout;
     private final Duration changeTimeout;
+    private final Optional<KnownIds> task;
 
     AdminCalls(Doors doors, Duration readTimeout, Duration changeTimeout) {
+        this(doors, readTimeout, changeTimeout, Optional.empty());
+    }
+
+    private AdminCalls(
+            Doors doors, Duration readTimeout, Duration changeTimeout, Optional<KnownIds> task) {
+        this.task = task;
         this.doors = doors;
         this.readTimeout = readTimeout;
         this.changeTimeout = changeTimeout;
+    }
+
+    AdminCalls forOneTask() {
+        return new AdminCalls(doors, readTimeout, changeTimeout, Optional.of(new KnownIds()));
     }
 
     Doors doors() {
@@ -109,6 +122,7 @@ public final class AdminCalls {
         try {
             T value = Json.mapper().readValue(body, type);
             if (value != null) {
+                task.ifPresent(ids -> ids.learn(call, value));
                 return value;
             }
         } catch (JsonProcessingException e) {
@@ -135,11 +149,30 @@ public final class AdminCalls {
     }
 
     private Answer answer(AdminCall call) {
+        return task.isEmpty()
+                ? answer(call, Optional.empty())
+                : task.get()
+                        .send(
+                                call,
+                                this::answer,
+                                () ->
+                                        pages(Routes.VOLUMES, VolumeView.class)
+                                                .flatMap(List::stream));
+    }
+
+    private Answer answer(AdminCall call, Optional<Long> ifMatch) {
         StringJoiner tried = new StringJoiner("; ");
         Optional<MirachException> refusal = Optional.empty();
-        for (Doors.Door endpoint : doors.all()) {
+        for (Iterator<Doors.Door> left = doors.all().iterator(); left.hasNext(); ) {
+            Doors.Door endpoint = left.next();
+            boolean sent = false;
             try {
-                Answer response = send(endpoint, call);
+                if (task.isPresent() && !call.isRepeatable() && left.hasNext()) {
+                    // A proxy accepts connections for a node that is away.
+                    send(endpoint, PROBE, Optional.empty());
+                }
+                sent = true;
+                Answer response = send(endpoint, call, ifMatch);
                 if (response.status() / 100 == 2) {
                     return response;
                 }
@@ -150,7 +183,7 @@ public final class AdminCalls {
                 }
                 refusal = Optional.of(e);
             } catch (IOException e) {
-                if (!call.isRepeatable() && !wasNeverSent(e)) {
+                if (sent && !call.isRepeatable() && !wasNeverSent(e)) {
                     throw unknownOutcome(endpoint, call, e);
                 }
                 tried.add(
@@ -162,24 +195,29 @@ public final class AdminCalls {
         throw refusal.orElseGet(() -> unreachable(tried.toString()));
     }
 
-    private Answer send(Doors.Door door, AdminCall call) throws IOException {
+    private Answer send(Doors.Door door, AdminCall call, Optional<Long> ifMatch)
+            throws IOException {
         byte[] body =
                 call.body().isPresent()
                         ? Json.mapper().writeValueAsBytes(call.body().get())
                         : new byte[0];
-        return door.send(call, body, call.isRead() ? readTimeout : changeTimeout);
+        Answer answer = door.send(call, ifMatch, body, call.isRead() ? readTimeout : changeTimeout);
+        ProxyFailure.check(answer);
+        return answer;
     }
 
     private static MirachException failure(Doors.Door endpoint, Answer response) {
-        try {
-            return Json.mapper().readValue(response.body(), ErrorView.class).toException();
-        } catch (JsonProcessingException e) {
-            return new MirachException(
-                            ErrorCode.INTERNAL,
-                            endpoint + " answered with HTTP status " + response.status(),
-                            e)
-                    .withRemedy("check that the endpoint is a Mirach node's HTTP address");
-        }
+        return response.error()
+                .map(ErrorView::toException)
+                .orElseGet(
+                        () ->
+                                new MirachException(
+                                                ErrorCode.INTERNAL,
+                                                endpoint
+                                                        + " answered with HTTP status "
+                                                        + response.status())
+                                        .withRemedy(
+                                                "check that the endpoint is a Mirach node's HTTP address"));
     }
 
     private static boolean mayTryElsewhere(ErrorCode code) {
@@ -192,6 +230,7 @@ public final class AdminCalls {
 
     private static boolean wasNeverSent(IOException e) {
         return e instanceof ConnectException
+                || (e instanceof ProxyFailure proxy && proxy.wasNeverSent())
                 || e instanceof HttpConnectTimeoutException
                 || e instanceof SSLHandshakeException;
     }

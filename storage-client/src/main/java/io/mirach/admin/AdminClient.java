@@ -62,6 +62,15 @@ public final class AdminClient {
                 new AdminCalls(new AdminSocket(socket), READ_TIMEOUT, CHANGE_TIMEOUT));
     }
 
+    /**
+     * A client for one task of several calls. Once it has returned a volume or snapshot, that name
+     * means this very one: also after a rename, and never a successor. It sends a change only to an
+     * endpoint that has just answered, or to the last one.
+     */
+    public AdminClient forOneTask() {
+        return new AdminClient(calls.forOneTask());
+    }
+
     /** For the clients of other parts of the API. */
     public AdminCalls calls() {
         return calls;
@@ -345,7 +354,10 @@ public final class AdminClient {
         }
     }
 
-    /** Fails with CHECKSUM_MISMATCH if another digest was recorded before. */
+    /**
+     * Fails with CHECKSUM_MISMATCH if another digest was recorded before; but see {@link
+     * SnapshotView#digestConfirmed}.
+     */
     public SnapshotView recordDigest(SnapshotName name, String digest) {
         return calls.one(
                 AdminCall.repeatablePost(Routes.digest(name), new RecordDigestRequest(digest)),

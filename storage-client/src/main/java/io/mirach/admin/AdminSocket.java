@@ -15,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
@@ -52,7 +53,8 @@ record AdminSocket(Path socket) implements Doors, Doors.Door {
     }
 
     @Override
-    public Answer send(AdminCall call, byte[] body, Duration timeout) throws IOException {
+    public Answer send(AdminCall call, Optional<Long> ifMatch, byte[] body, Duration timeout)
+            throws IOException {
         try (SocketChannel channel = connect(socket)) {
             CompletableFuture<Boolean> late =
                     new CompletableFuture<Boolean>()
@@ -67,6 +69,8 @@ record AdminSocket(Path socket) implements Doors, Doors.Door {
                                 + call.path()
                                 + " HTTP/1.0\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: "
                                 + body.length
+                                + ifMatch.map(id -> "\r\n" + IF_MATCH + ": \"" + id + "\"")
+                                        .orElse("")
                                 + "\r\n\r\n";
                 out.write(head.getBytes(StandardCharsets.UTF_8));
                 out.write(body);

@@ -1,5 +1,7 @@
 package io.mirach.admin;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
+import io.mirach.protocol.Json;
 import java.util.Optional;
 
 /**
@@ -7,4 +9,14 @@ import java.util.Optional;
  *
  * @param link the header of that name
  */
-record Answer(int status, Optional<String> link, String body) {}
+record Answer(int status, Optional<String> link, String body) {
+    /** The body, if it is a node's error. Proxies answer with HTML, or with JSON of their own. */
+    Optional<ErrorView> error() {
+        try {
+            return Optional.ofNullable(Json.mapper().readValue(body, ErrorView.class))
+                    .filter(error -> error.code().matches("[A-Z_]+"));
+        } catch (JsonProcessingException foreign) {
+            return Optional.empty();
+        }
+    }
+}

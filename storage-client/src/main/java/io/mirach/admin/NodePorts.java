@@ -11,6 +11,7 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /** The HTTP addresses of nodes, and the credentials that are shown there. Thread-safe. */
 final class NodePorts implements Doors {
@@ -58,12 +59,14 @@ final class NodePorts implements Doors {
         }
 
         @Override
-        public Answer send(AdminCall call, byte[] body, Duration timeout) throws IOException {
+        public Answer send(AdminCall call, Optional<Long> ifMatch, byte[] body, Duration timeout)
+                throws IOException {
             HttpRequest.Builder request =
                     credentials
                             .request(endpoint, call.path())
                             .timeout(timeout)
                             .header("Accept", "application/json");
+            ifMatch.ifPresent(id -> request.header(IF_MATCH, "\"" + id + "\""));
             if (body.length > 0) {
                 request.header("Content-Type", "application/json")
                         .method(call.method(), HttpRequest.BodyPublishers.ofByteArray(body));

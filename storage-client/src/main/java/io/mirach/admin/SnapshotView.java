@@ -17,6 +17,8 @@ import java.util.Optional;
  * @param clones the volumes that read from it
  * @param digest of its content, if a backup has worked it out: equal ones are of equal content
  * @param set names all snapshots that were taken at one instant, of several volumes
+ * @param digestConfirmed whether the digest was recorded with {@code If-Match}, from level 4 on.
+ *     Any other may be that of an earlier snapshot of this name, and a confirmed one replaces it
  */
 public record SnapshotView(
         String volume,
@@ -29,7 +31,8 @@ public record SnapshotView(
         List<String> clones,
         Boolean scheduled,
         Optional<String> digest,
-        Optional<Long> set) {
+        Optional<Long> set,
+        Boolean digestConfirmed) {
     public SnapshotView {
         Objects.requireNonNull(volume, "volume");
         Objects.requireNonNull(name, "name");
@@ -39,5 +42,34 @@ public record SnapshotView(
         clones = clones == null ? List.of() : List.copyOf(clones);
         digest = Objects.requireNonNullElse(digest, Optional.empty());
         set = Objects.requireNonNullElse(set, Optional.empty());
+        digestConfirmed = Objects.requireNonNullElse(digestConfirmed, false);
+    }
+
+    /** One whose digest is not confirmed. */
+    public SnapshotView(
+            String volume,
+            String name,
+            long id,
+            long sizeBytes,
+            Snapshot.State state,
+            long createdAtMs,
+            Protection protection,
+            List<String> clones,
+            Boolean scheduled,
+            Optional<String> digest,
+            Optional<Long> set) {
+        this(
+                volume,
+                name,
+                id,
+                sizeBytes,
+                state,
+                createdAtMs,
+                protection,
+                clones,
+                scheduled,
+                digest,
+                set,
+                false);
     }
 }

@@ -69,7 +69,10 @@ public abstract class ChangeCommand implements Callable<Integer> {
         if (api.curl) {
             calls.forEach(call -> out.println(ApiOptions.asCurl(choice, call)));
         } else if (dryRun) {
-            String plan = "would " + check(choice.client()) + "; nothing is changed (--dry-run)";
+            String plan =
+                    "would "
+                            + check(choice.client().forOneTask())
+                            + "; nothing is changed (--dry-run)";
             printable(plan).lines().forEach(out::println);
         } else {
             OrderlyEnd orderly =
@@ -77,7 +80,7 @@ public abstract class ChangeCommand implements Callable<Integer> {
             end = Optional.of(orderly);
             orderly.during(
                     () -> {
-                        change(choice.client(), out);
+                        change(choice.client().forOneTask(), out);
                         return ExitCode.OK;
                     });
         }

@@ -90,7 +90,7 @@ public abstract class ReadCommand<T> implements Callable<Integer> {
     }
 
     ExitCode once(AdminClient client, PrintWriter out) throws InterruptedException {
-        T answer = fetch(client);
+        T answer = fetch(client.forOneTask());
         show(answer, out);
         return exitCode(answer);
     }
@@ -103,7 +103,7 @@ public abstract class ReadCommand<T> implements Callable<Integer> {
             StringWriter screen = new StringWriter();
             PrintWriter page = new LineWriter(new PrintWriter(screen));
             try {
-                show(fetch(client), page);
+                show(fetch(client.forOneTask()), page);
             } catch (MirachException e) {
                 // The one who watches wants to see it come back.
                 MirachCli.printError(page, e.code().name(), e.getMessage());

@@ -1,5 +1,6 @@
 package io.mirach.model;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -14,6 +15,7 @@ import java.util.Optional;
  * @param base the snapshot that it rests on, if that is not the one before it in the volume's list
  * @param digest of the content, recorded by whoever has read all of it
  * @param set names all snapshots of one instant, of several volumes; empty if it was taken alone
+ * @param digestConfirmed present if the digest was recorded for this id, and not for a name
  */
 public record Snapshot(
         long id,
@@ -26,7 +28,8 @@ public record Snapshot(
         Protection protection,
         Boolean scheduled,
         Optional<String> digest,
-        Optional<Long> set) {
+        Optional<Long> set,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Boolean> digestConfirmed) {
     /** As many layers may lie under a volume's head. */
     public static final int MAX_PER_VOLUME = 512;
 
@@ -53,6 +56,35 @@ public record Snapshot(
         scheduled = Objects.requireNonNullElse(scheduled, false);
         digest = Objects.requireNonNullElse(digest, Optional.empty());
         set = Objects.requireNonNullElse(set, Optional.empty());
+        digestConfirmed = Objects.requireNonNullElse(digestConfirmed, Optional.empty());
+    }
+
+    /** One whose digest is not confirmed. */
+    public Snapshot(
+            long id,
+            String name,
+            LayerId layer,
+            long sizeBytes,
+            State state,
+            long createdAtMs,
+            Optional<Base> base,
+            Protection protection,
+            Boolean scheduled,
+            Optional<String> digest,
+            Optional<Long> set) {
+        this(
+                id,
+                name,
+                layer,
+                sizeBytes,
+                state,
+                createdAtMs,
+                base,
+                protection,
+                scheduled,
+                digest,
+                set,
+                Optional.empty());
     }
 
     /** One that rests on the one before it, may be removed, and whose digest is not known. */
@@ -98,6 +130,22 @@ public record Snapshot(
         return copy(state, base, protection, scheduled, Optional.of(known), set);
     }
 
+    public Snapshot withConfirmedDigest(String known) {
+        return new Snapshot(
+                id,
+                name,
+                layer,
+                sizeBytes,
+                state,
+                createdAtMs,
+                base,
+                protection,
+                scheduled,
+                Optional.of(known),
+                set,
+                Optional.of(true));
+    }
+
     /** Its content may not be what it was. */
     public Snapshot withoutDigest() {
         return copy(state, base, protection, scheduled, Optional.empty(), set);
@@ -127,6 +175,7 @@ public record Snapshot(
                 newProtection,
                 nowScheduled,
                 newDigest,
-                newSet);
+                newSet,
+                newDigest.equals(digest) ? digestConfirmed : Optional.empty());
     }
 }

@@ -1,9 +1,11 @@
 package io.mirach.transfer;
 
-import io.mirach.admin.AdminClient;
+import io.mirach.admin.SnapshotView;
 import io.mirach.client.OpenSnapshot;
+import io.mirach.client.VolumeIo;
 import io.mirach.model.SnapshotName;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.nio.channels.WritableByteChannel;
 import java.util.Optional;
 import java.util.function.LongConsumer;
@@ -13,27 +15,32 @@ final class BackupExport {
     private BackupExport() {}
 
     /**
+     * @param connection to the snapshot {@code to}
      * @param from another snapshot of the same volume
      * @param progress told how many bytes were compared or read
      * @return how many bytes were written
      */
     static long write(
-            AdminClient admin,
             VolumeConnection connection,
             SnapshotName to,
             Optional<SnapshotName> from,
             WritableByteChannel out,
+            PrintWriter err,
             LongConsumer progress)
             throws IOException, InterruptedException {
-        OpenSnapshot version = connection.open(to);
-        KnownDigests digests = new KnownDigests(admin, connection, to.volume(), progress);
+        VolumeIo version = connection.volume();
+        KnownDigests digests = new KnownDigests(connection, progress);
         Optional<OpenSnapshot> base = Optional.empty();
         ContentDigest digest = ContentDigest.ofNothing();
         Optional<BackupHeader.Base> described = Optional.empty();
         if (from.isPresent()) {
-            OpenSnapshot opened = connection.open(from.get());
+            SnapshotView start = connection.chosen().require(from.get().name());
+            OpenSnapshot opened = connection.open(start);
             base = Optional.of(opened);
             digest = digests.of(opened);
+            if (!start.digestConfirmed()) {
+                digests.record(start, digest, err);
+            }
             described =
                     Optional.of(
                             new BackupHeader.Base(
@@ -45,7 +52,7 @@ final class BackupExport {
                         new BackupHeader(to.volume(), to.name(), version.sizeBytes(), described));
         Difference.walk(base, version, digest, writer, progress);
         // Before the end is written: if another digest was recorded, this stream is not to be used.
-        digests.record(to, digest);
+        digests.record(connection.chosen().require(to.name()), digest, err);
         writer.end(digest);
         return writer.bytes();
     }

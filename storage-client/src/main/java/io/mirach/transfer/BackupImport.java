@@ -4,6 +4,7 @@ import static io.mirach.transfer.VolumeConnection.get;
 
 import io.mirach.client.VolumeIo;
 import io.mirach.model.Block;
+import io.mirach.model.BlockRange;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.netty.buffer.ByteBuf;
@@ -21,6 +22,7 @@ import java.util.function.LongConsumer;
  */
 final class BackupImport implements Difference.Sink {
     private static final int IN_FLIGHT = 16;
+    private static final int MAX_RUNS = 4_096;
 
     private record Change(
             long offsetBytes,
@@ -58,6 +60,7 @@ final class BackupImport implements Difference.Sink {
             do {
                 expected = stream.next(applying);
             } while (expected == null);
+            applying.clearFrom(stream.header().sizeBytes());
             while (!applying.changes.isEmpty()) {
                 applying.finish(applying.changes.remove());
             }
@@ -72,6 +75,23 @@ final class BackupImport implements Difference.Sink {
                             + digest
                             + ", not "
                             + expected);
+        }
+    }
+
+    /** What lies beyond the backup's size is gone, without a record. */
+    private void clearFrom(long sizeBytes) throws InterruptedException {
+        for (long offset = sizeBytes; offset < volume.sizeBytes(); ) {
+            VolumeIo.Allocation told =
+                    get(volume.allocation(offset, volume.sizeBytes() - offset, MAX_RUNS));
+            for (BlockRange run : told.allocated()) {
+                long end = run.endBlock() * Block.BYTES;
+                for (long at = run.firstBlock() * Block.BYTES;
+                        at < end;
+                        at += BackupStream.MAX_RECORD_BYTES) {
+                    zeroes(at, (int) Math.min(BackupStream.MAX_RECORD_BYTES, end - at));
+                }
+            }
+            offset = told.coveredEndBlock() * Block.BYTES;
         }
     }
 

@@ -108,9 +108,16 @@ final class BackupStream {
         private final DataInputStream in;
         private final BackupHeader header;
         private final byte[] record = new byte[1 + 8 + 4 + MAX_RECORD_BYTES];
+        private final boolean onDevice;
         private long position;
+        private long readBytes;
 
-        Reader(InputStream in) throws IOException {
+        /**
+         * @param onDevice whether it lies on a block device, which has its old content after the
+         *     end
+         */
+        Reader(InputStream in, boolean onDevice) throws IOException {
+            this.onDevice = onDevice;
             this.in = new DataInputStream(in);
             this.header = readHeader();
         }
@@ -137,6 +144,7 @@ final class BackupStream {
                 if (in.readInt() != crc(json, 0, length)) {
                     throw malformed("its header is damaged");
                 }
+                readBytes = MAGIC.length + 3L * Integer.BYTES + length;
                 return Json.mapper().readValue(json, BackupHeader.class);
             } catch (JsonProcessingException e) {
                 throw malformed("its header cannot be read: " + e.getOriginalMessage());
@@ -161,6 +169,7 @@ final class BackupStream {
                 if (type == END) {
                     in.readFully(record, 1, DIGEST_BYTES);
                     check(1 + DIGEST_BYTES);
+                    checkNothingFollows();
                     return HexFormat.of().formatHex(record, 1, 1 + DIGEST_BYTES);
                 }
                 if (type != DATA && type != ZEROES) {
@@ -193,7 +202,27 @@ final class BackupStream {
             }
         }
 
+        /** But for zeroes, with which tapes and {@code dd conv=sync} fill their last block. */
+        private void checkNothingFollows() throws IOException {
+            byte[] rest = in.readNBytes(MAGIC.length);
+            if (Arrays.equals(rest, MAGIC)) {
+                throw new MirachException(
+                                ErrorCode.MALFORMED,
+                                "another backup follows the first " + readBytes + " bytes")
+                        .withRemedy("import each backup by a command of its own, in their order");
+            }
+            for (; !onDevice && rest.length > 0; rest = in.readNBytes(MAX_RECORD_BYTES)) {
+                if (!Arrays.equals(rest, new byte[rest.length])) {
+                    throw new MirachException(
+                                    ErrorCode.MALFORMED,
+                                    "other data follows the backup's " + readBytes + " bytes")
+                            .withRemedy("if it is of no use, cut it off: head -c " + readBytes);
+                }
+            }
+        }
+
         private void check(int length) throws IOException {
+            readBytes += length + Integer.BYTES;
             if (in.readInt() != crc(record, 0, length)) {
                 throw malformed("a record is damaged");
             }

@@ -4,9 +4,12 @@ import io.mirach.admin.AdminClient;
 import io.mirach.admin.CreateSnapshotRequest;
 import io.mirach.admin.ResizeRequest;
 import io.mirach.admin.SnapshotView;
+import io.mirach.admin.VolumeView;
 import io.mirach.cli.OrderlyEnd;
 import io.mirach.cli.Progress;
 import io.mirach.client.VolumeIo;
+import io.mirach.model.Attachment;
+import io.mirach.model.Block;
 import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotName;
 import io.mirach.protocol.ErrorCode;
@@ -20,30 +23,27 @@ import java.time.Duration;
  */
 final class BackupTarget {
     private static final Duration SNAPSHOT_LIMIT = Duration.ofSeconds(90);
-    private static final Duration GROW_LIMIT = Duration.ofSeconds(60);
+    private static final Duration RESIZE_LIMIT = Duration.ofSeconds(60);
 
+    private final ChosenVolume chosen;
     private final AdminClient admin;
     private final Progress waiting;
     private final TransferProgress progress;
     private final OrderlyEnd end;
     private final String volume;
 
-    BackupTarget(
-            AdminClient admin,
-            Progress waiting,
-            TransferProgress progress,
-            OrderlyEnd end,
-            String volume) {
-        this.admin = admin;
+    BackupTarget(ChosenVolume chosen, Progress waiting, TransferProgress progress, OrderlyEnd end) {
+        this.chosen = chosen;
+        this.admin = chosen.admin();
         this.end = end;
         this.waiting = waiting;
         this.progress = progress;
-        this.volume = volume;
+        this.volume = chosen.name();
     }
 
     /** Before anything is changed: the import ends with a snapshot of that name. */
     void checkSnapshotIsFree(BackupHeader header) {
-        if (admin.snapshots(volume).stream().anyMatch(s -> s.name().equals(header.snapshot()))) {
+        if (chosen.find(header.snapshot()).isPresent()) {
             throw new MirachException(
                             ErrorCode.SNAPSHOT_EXISTS,
                             "volume "
@@ -60,18 +60,54 @@ final class BackupTarget {
             throws IOException, InterruptedException {
         ContentDigest digest = ContentDigest.ofNothing();
         BackupImport.apply(stream, connection.volume(), digest, progress::at);
-        takeSnapshot(stream.header(), digest);
+        takeSnapshot(stream.header().snapshot(), connection.volume(), digest);
     }
 
     /** Applies an increment, if the volume holds what it was made from. */
-    void update(VolumeConnection connection, BackupStream.Reader stream)
-            throws IOException, InterruptedException {
+    void update(BackupStream.Reader stream) throws IOException, InterruptedException {
         BackupHeader header = stream.header();
         checkSnapshotIsFree(header);
-        VolumeIo head = connection.volume();
-        ContentDigest digest =
-                new KnownDigests(admin, connection, volume, progress::at).ofHead(head);
-        checkBase(header, header.base().orElseThrow(), head, digest);
+        ContentDigest digest;
+        try (VolumeConnection connection = attached()) {
+            digest = new KnownDigests(connection, progress::at).ofHead();
+            apply(stream, connection.volume(), digest);
+            if (connection.volume().sizeBytes() == header.sizeBytes()) {
+                finish(header, connection.volume(), digest);
+                return;
+            }
+        }
+        // Only a volume that nobody holds can shrink. It comes last, since a rollback needs the old
+        // size.
+        try {
+            shrink(header.sizeBytes());
+        } catch (MirachException e) {
+            throw halfDone(header, e);
+        }
+        try (VolumeConnection connection = attached()) {
+            ContentDigest now = new KnownDigests(connection, progress::at).ofHead();
+            if (!now.toString().equals(digest.toString())) {
+                throw halfDone(
+                        header,
+                        new MirachException(
+                                ErrorCode.CONFLICT, "somebody else has written to the volume"));
+            }
+            finish(header, connection.volume(), digest);
+        }
+    }
+
+    private VolumeConnection attached() throws InterruptedException {
+        return VolumeConnection.attached(chosen, Attachment.Mode.READ_WRITE);
+    }
+
+    private void apply(BackupStream.Reader stream, VolumeIo head, ContentDigest digest)
+            throws InterruptedException {
+        BackupHeader header = stream.header();
+        BackupHeader.Base base = header.base().orElseThrow();
+        checkBase(header, base, digest);
+        if (chosen.find(base.snapshot()).isEmpty()) {
+            // The way back, if this breaks off.
+            takeSnapshot(base.snapshot(), head, digest);
+        }
         end.leaves(halfDone() + ": " + goBack(header));
         try {
             grow(head, header.sizeBytes());
@@ -79,14 +115,27 @@ final class BackupTarget {
         } catch (MirachException | IOException e) {
             throw halfDone(header, e);
         }
+    }
+
+    private void finish(BackupHeader header, VolumeIo head, ContentDigest digest)
+            throws InterruptedException {
         end.leaves("volume " + volume + " is up to date, but may have no snapshot of that");
-        takeSnapshot(header, digest);
+        String base = header.base().orElseThrow().snapshot();
+        // An increment may lead from a snapshot to itself: then that one is taken already.
+        if (!base.equals(header.snapshot())) {
+            if (chosen.find(base).isEmpty()) {
+                admin.deleteSnapshot(new SnapshotName(volume, base));
+            }
+            takeSnapshot(header.snapshot(), head, digest);
+        }
         end.leaves("");
     }
 
-    private void checkBase(
-            BackupHeader header, BackupHeader.Base base, VolumeIo head, ContentDigest digest) {
-        if (head.sizeBytes() != base.sizeBytes() || !digest.toString().equals(base.digest())) {
+    /**
+     * Sizes may differ, as after a try that grew the volume: with equal digests, only by zeroes.
+     */
+    private void checkBase(BackupHeader header, BackupHeader.Base base, ContentDigest digest) {
+        if (!digest.toString().equals(base.digest())) {
             throw new MirachException(
                             ErrorCode.CONFLICT,
                             "volume "
@@ -103,21 +152,25 @@ final class BackupTarget {
                                     + "@"
                                     + base.snapshot());
         }
-        if (header.sizeBytes() < base.sizeBytes()) {
+    }
+
+    private void shrink(long sizeBytes) throws InterruptedException {
+        VolumeView shrunk =
+                waiting.watch(
+                        () -> admin.resizeVolume(volume, new ResizeRequest(sizeBytes, true, false)),
+                        v -> v.resizingToBytes().isEmpty(),
+                        v -> "waiting for volume " + volume + " to shrink",
+                        RESIZE_LIMIT);
+        if (shrunk.resizingToBytes().isPresent()) {
             throw new MirachException(
-                            ErrorCode.CONFLICT,
-                            "the volume that was exported was made smaller in between, from "
-                                    + base.sizeBytes()
-                                    + " to "
-                                    + header.sizeBytes()
-                                    + " bytes")
-                    .withRemedy("export and import it whole, without --from");
+                    ErrorCode.TIMEOUT,
+                    "volume " + volume + " did not shrink in " + RESIZE_LIMIT.toSeconds() + " s");
         }
     }
 
     /** What was added reads as zeroes, which the digest does not count. */
     private void grow(VolumeIo head, long sizeBytes) throws InterruptedException {
-        if (head.sizeBytes() == sizeBytes) {
+        if (head.sizeBytes() >= sizeBytes) {
             return;
         }
         admin.resizeVolume(volume, new ResizeRequest(sizeBytes, false, false));
@@ -126,11 +179,11 @@ final class BackupTarget {
                         head::sizeBytes,
                         size -> size == sizeBytes,
                         size -> "waiting for volume " + volume + " to grow",
-                        GROW_LIMIT);
+                        RESIZE_LIMIT);
         if (grown != sizeBytes) {
             throw new MirachException(
                     ErrorCode.TIMEOUT,
-                    "volume " + volume + " did not grow in " + GROW_LIMIT.toSeconds() + " s");
+                    "volume " + volume + " did not grow in " + RESIZE_LIMIT.toSeconds() + " s");
         }
     }
 
@@ -150,9 +203,9 @@ final class BackupTarget {
         return "mirach snapshot rollback " + volume + "@" + base + ", then import again";
     }
 
-    private void takeSnapshot(BackupHeader header, ContentDigest digest)
+    private void takeSnapshot(String snapshot, VolumeIo head, ContentDigest digest)
             throws InterruptedException {
-        SnapshotName name = new SnapshotName(volume, header.snapshot());
+        SnapshotName name = new SnapshotName(volume, snapshot);
         SnapshotView taken = admin.createSnapshot(volume, new CreateSnapshotRequest(name.name()));
         if (taken.state() == Snapshot.State.SEALING) {
             taken =
@@ -165,12 +218,10 @@ final class BackupTarget {
         if (taken.state() == Snapshot.State.SEALING) {
             throw new MirachException(
                     ErrorCode.TIMEOUT,
-                    "the volume is up to date, but snapshot "
-                            + name
-                            + " was not ready in "
-                            + SNAPSHOT_LIMIT.toSeconds()
-                            + " s");
+                    "snapshot " + name + " was not ready in " + SNAPSHOT_LIMIT.toSeconds() + " s");
         }
+        // Fails if the attachment was taken away: then the snapshot may hold what others wrote.
+        VolumeConnection.get(head.read(0, Block.BYTES)).release();
         admin.recordDigest(name, digest.toString());
     }
 }

@@ -245,11 +245,11 @@ final class ExportCommand implements Callable<Integer> {
             throws IOException, InterruptedException {
         SnapshotName to = snapshot.orElseThrow();
         return BackupExport.write(
-                api.client(),
                 connection,
                 to,
                 from.map(base -> baseOf(to, base)),
                 out,
+                spec.commandLine().getErr(),
                 progress(0)::at);
     }
 
@@ -268,10 +268,12 @@ final class ExportCommand implements Callable<Integer> {
     }
 
     private VolumeConnection connect() throws InterruptedException {
+        ChosenVolume volume =
+                ChosenVolume.lookUp(api.client(), snapshot.map(SnapshotName::volume).orElse(name));
         try {
             return snapshot.isPresent()
-                    ? VolumeConnection.ofSnapshot(api.client(), snapshot.get())
-                    : VolumeConnection.attached(api.client(), name, Attachment.Mode.READ_ONLY);
+                    ? VolumeConnection.ofSnapshot(volume, volume.require(snapshot.get().name()))
+                    : VolumeConnection.attached(volume, Attachment.Mode.READ_ONLY);
         } catch (MirachException e) {
             if (e.code() == ErrorCode.VOLUME_IN_USE) {
                 throw new MirachException(e.code(), e.getMessage(), e)

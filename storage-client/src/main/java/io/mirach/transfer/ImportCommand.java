@@ -15,6 +15,7 @@ import io.mirach.protocol.MirachException;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -143,7 +144,7 @@ final class ImportCommand implements Callable<Integer> {
         }
         ImageFormat chosen = ImageFormat.of(format, named);
         return switch (chosen) {
-            case BACKUP -> fromBackup(source.bytes());
+            case BACKUP -> fromBackup(source.bytes(), isDevice(source));
             case RAW -> fromRaw(source);
             default -> fromImage(source, chosen);
         };
@@ -239,7 +240,7 @@ final class ImportCommand implements Callable<Integer> {
         }
         if (inside == ImageFormat.BACKUP) {
             try (Unpacking in = new Unpacking(file, packed, source.bytes())) {
-                return fromBackup(in);
+                return fromBackup(in, false);
             }
         }
         long sizeBytes =
@@ -338,20 +339,27 @@ final class ImportCommand implements Callable<Integer> {
                                 .orElse("if it has the plain bytes of a disk: --format raw"));
     }
 
-    private int fromBackup(InputStream bytes) throws IOException, InterruptedException {
+    private boolean isDevice(ImageSource source) throws IOException {
+        Path path = source.file().orElse(Path.of(file.equals("-") ? "/dev/stdin" : file));
+        return Files.exists(path) && BlockDevice.is(path);
+    }
+
+    private int fromBackup(InputStream bytes, boolean onDevice)
+            throws IOException, InterruptedException {
         if (size.isPresent()) {
             throw new MirachException(
                             ErrorCode.INVALID_ARGUMENT, "a backup says itself how large it is")
                     .withRemedy("leave --size out");
         }
-        BackupStream.Reader stream = new BackupStream.Reader(new BufferedInputStream(bytes));
+        BackupStream.Reader stream =
+                new BackupStream.Reader(new BufferedInputStream(bytes), onDevice);
         BackupHeader header = stream.header();
-        BackupTarget target =
-                new BackupTarget(
-                        api.client(), progress(), transferProgress("imported", 0), end, name);
         if (header.base().isEmpty()) {
-            return into(header.sizeBytes(), connection -> target.fill(connection, stream));
+            return into(
+                    header.sizeBytes(),
+                    connection -> target(connection.chosen()).fill(connection, stream));
         }
+        BackupTarget target = target(ChosenVolume.lookUp(api.client(), name));
         String from = header.base().get().snapshot();
         if (dryRun) {
             target.checkSnapshotIsFree(header);
@@ -360,9 +368,7 @@ final class ImportCommand implements Callable<Integer> {
                             .formatted(name, from, header.snapshot()));
             return ExitCode.OK.number();
         }
-        try (VolumeConnection connection = attached()) {
-            target.update(connection, stream);
-        }
+        target.update(stream);
         say(
                 "brought volume %s from %s to %s of %s"
                         .formatted(name, from, header.snapshot(), header.volume()));
@@ -374,8 +380,8 @@ final class ImportCommand implements Callable<Integer> {
         spec.commandLine().getOut().flush();
     }
 
-    private VolumeConnection attached() throws InterruptedException {
-        return VolumeConnection.attached(api.client(), name, Attachment.Mode.READ_WRITE);
+    private BackupTarget target(ChosenVolume volume) {
+        return new BackupTarget(volume, progress(), transferProgress("imported", 0), end);
     }
 
     private Progress progress() {
@@ -417,8 +423,8 @@ final class ImportCommand implements Callable<Integer> {
                         name,
                         sizeBytes);
         try {
-            volume.create();
-            try (VolumeConnection connection = attached()) {
+            try (VolumeConnection connection =
+                    VolumeConnection.attached(volume.create(), Attachment.Mode.READ_WRITE)) {
                 filling.fill(connection);
             }
             volume.keep();

@@ -4,63 +4,49 @@ import io.mirach.admin.AdminClient;
 import io.mirach.admin.SnapshotView;
 import io.mirach.client.OpenSnapshot;
 import io.mirach.client.VolumeIo;
-import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotName;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.util.Comparator;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.LongConsumer;
+import java.util.stream.Stream;
 
 /**
  * The digests of a volume's versions. Those of snapshots are recorded in the cluster, since they
  * never change; that of any other version follows from one of them by what changed in between. Only
- * where none is recorded everything is read.
+ * {@linkplain SnapshotView#digestConfirmed confirmed} ones count. Without any, everything is read.
  */
 final class KnownDigests {
-    private final AdminClient admin;
     private final VolumeConnection connection;
-    private final String volume;
     private final LongConsumer progress;
 
     /**
      * @param progress told how many bytes were read to work one out
      */
-    KnownDigests(
-            AdminClient admin, VolumeConnection connection, String volume, LongConsumer progress) {
-        this.admin = admin;
+    KnownDigests(VolumeConnection connection, LongConsumer progress) {
         this.connection = connection;
-        this.volume = volume;
         this.progress = progress;
     }
 
     ContentDigest of(OpenSnapshot snapshot) throws IOException, InterruptedException {
-        List<SnapshotView> recorded = recorded();
-        Optional<SnapshotView> itself =
-                recorded.stream().filter(s -> s.id() == snapshot.id()).findFirst();
-        if (itself.isPresent()) {
-            return ContentDigest.parse(itself.get().digest().orElseThrow());
-        }
-        Comparator<SnapshotView> byDistance =
-                Comparator.comparing(s -> Math.abs(s.id() - snapshot.id()));
-        ContentDigest digest = workOut(snapshot, recorded.stream().min(byDistance));
-        record(new SnapshotName(volume, nameOf(snapshot)), digest);
-        return digest;
-    }
-
-    private static String nameOf(OpenSnapshot snapshot) {
-        return SnapshotName.parse(snapshot.name()).orElseThrow().name();
+        Optional<SnapshotView> near =
+                confirmed().min(Comparator.comparing(s -> Math.abs(s.id() - snapshot.id())));
+        return near.isPresent() && near.get().id() == snapshot.id()
+                ? ContentDigest.parse(near.get().digest().orElseThrow())
+                : workOut(snapshot, near);
     }
 
     /** Of a volume that nobody writes to. */
-    ContentDigest ofHead(VolumeIo head) throws IOException, InterruptedException {
-        return workOut(head, recorded().stream().max(Comparator.comparing(SnapshotView::id)));
+    ContentDigest ofHead() throws IOException, InterruptedException {
+        return workOut(
+                connection.volume(), confirmed().max(Comparator.comparing(SnapshotView::id)));
     }
 
-    private List<SnapshotView> recorded() {
-        return admin.snapshots(volume).stream()
-                .filter(s -> s.state() == Snapshot.State.READY && s.digest().isPresent())
-                .toList();
+    private Stream<SnapshotView> confirmed() {
+        return connection.chosen().snapshots().stream().filter(SnapshotView::digestConfirmed);
     }
 
     private ContentDigest workOut(VolumeIo version, Optional<SnapshotView> near)
@@ -70,15 +56,34 @@ final class KnownDigests {
                         .map(ContentDigest::parse)
                         .orElseGet(ContentDigest::ofNothing);
         Optional<OpenSnapshot> from =
-                near.isPresent()
-                        ? Optional.of(connection.open(new SnapshotName(volume, near.get().name())))
-                        : Optional.empty();
+                near.isPresent() ? Optional.of(connection.open(near.get())) : Optional.empty();
         Difference.walk(from, version, digest, Difference.NOWHERE, progress);
         return digest;
     }
 
-    /** Fails with CHECKSUM_MISMATCH if another one is recorded: then one of them is wrong. */
-    void record(SnapshotName snapshot, ContentDigest digest) {
-        admin.recordDigest(snapshot, digest.toString());
+    /**
+     * Fails with CHECKSUM_MISMATCH if another one is confirmed: then one reading was wrong.
+     *
+     * @param err is warned of another one that is not
+     */
+    void record(SnapshotView snapshot, ContentDigest digest, PrintWriter err) {
+        AdminClient admin = connection.chosen().admin();
+        SnapshotName name = new SnapshotName(connection.chosen().name(), snapshot.name());
+        try {
+            admin.recordDigest(name, digest.toString());
+        } catch (MirachException e) {
+            // Below level 4 a wrong digest cannot be replaced. Nothing here rests on it.
+            if (e.code() != ErrorCode.CHECKSUM_MISMATCH || admin.snapshot(name).digestConfirmed()) {
+                throw e;
+            }
+        }
+        if (snapshot.digest().filter(known -> !known.equals(digest.toString())).isPresent()) {
+            err.println(
+                    "warning: the digest that was recorded for "
+                            + name
+                            + " is not that of its content. Earlier increments of this volume may be"
+                            + " wrong: begin with a whole backup, and run 'mirach pg scrub all'");
+            err.flush();
+        }
     }
 }

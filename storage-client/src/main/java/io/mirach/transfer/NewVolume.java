@@ -8,6 +8,7 @@ import io.mirach.admin.VolumeView;
 import io.mirach.cli.OrderlyEnd;
 import io.mirach.cli.Progress;
 import io.mirach.model.Volume;
+import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeLabels;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -48,7 +49,7 @@ final class NewVolume {
             OrderlyEnd end,
             String name,
             long sizeBytes) {
-        this.admin = admin;
+        this.admin = admin.forOneTask();
         this.progress = progress;
         this.err = err;
         this.end = end;
@@ -56,7 +57,7 @@ final class NewVolume {
         this.sizeBytes = sizeBytes;
     }
 
-    void create() throws InterruptedException {
+    ChosenVolume create() throws InterruptedException {
         VolumeLabels labels = new VolumeLabels(VolumeLabels.DEFAULT_PROJECT, Map.of(TAG, mark));
         CreateVolumeRequest request = new CreateVolumeRequest(name, sizeBytes, 0, false, labels);
         end.leaves(
@@ -74,18 +75,18 @@ final class NewVolume {
             answered = e.code() != ErrorCode.UNKNOWN_OUTCOME;
             throw e;
         }
-        Volume.State state =
+        VolumeView made =
                 progress.watch(
-                                () -> admin.volume(name),
-                                v -> v.state() != Volume.State.CREATING,
-                                v -> "waiting for the placement groups to know " + name,
-                                CREATE_LIMIT)
-                        .state();
-        if (state != Volume.State.AVAILABLE) {
+                        () -> admin.volume(name),
+                        v -> v.state() != Volume.State.CREATING,
+                        v -> "waiting for the placement groups to know " + name,
+                        CREATE_LIMIT);
+        if (made.state() != Volume.State.AVAILABLE) {
             throw new MirachException(
                     ErrorCode.TIMEOUT,
                     "volume " + name + " was not ready in " + CREATE_LIMIT.toSeconds() + " s");
         }
+        return new ChosenVolume(admin, new VolumeId(made.id()), name, List.of());
     }
 
     /** It is whole. */
@@ -184,6 +185,7 @@ final class NewVolume {
     }
 
     private String removal() {
-        return "mirach detach %s --force; mirach volume rm %s --now".formatted(name, name);
+        return "mirach detach %s --force; mirach volume rm %s --now --with-snapshots"
+                .formatted(name, name);
     }
 }

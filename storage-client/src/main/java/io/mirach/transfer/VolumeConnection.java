@@ -1,6 +1,7 @@
 package io.mirach.transfer;
 
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.SnapshotView;
 import io.mirach.client.AttachedVolume;
 import io.mirach.client.MirachClient;
 import io.mirach.client.MirachClientConfig;
@@ -10,11 +11,15 @@ import io.mirach.client.VolumeIo;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.model.Attachment;
 import io.mirach.model.SnapshotName;
+import io.mirach.model.VolumeId;
+import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.cluster.MapScope;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -31,6 +36,7 @@ final class VolumeConnection implements AutoCloseable {
     private static final long LATE_SECONDS = 3;
 
     private final EventLoops loops = EventLoops.start("mirach-transfer", 1);
+    private final ChosenVolume chosen;
     private final MirachClient client;
     private final VolumeIo volume;
     private final Supplier<CompletableFuture<Void>> giveBack;
@@ -41,9 +47,11 @@ final class VolumeConnection implements AutoCloseable {
     }
 
     private <V extends VolumeIo> VolumeConnection(
-            AdminClient cluster, Opening<V> opening, Function<V, CompletableFuture<Void>> closing)
+            ChosenVolume chosen, Opening<V> opening, Function<V, CompletableFuture<Void>> closing)
             throws InterruptedException {
-        CompletableFuture<MirachClient> connecting = MirachClients.connect(config(cluster), loops);
+        this.chosen = chosen;
+        CompletableFuture<MirachClient> connecting =
+                MirachClients.connect(config(chosen.admin()), loops);
         CompletableFuture<V> coming = connecting.thenCompose(opening::by);
         try {
             V opened = get(coming);
@@ -74,22 +82,45 @@ final class VolumeConnection implements AutoCloseable {
     }
 
     /** Attaches it, so that nobody else writes to it meanwhile; VOLUME_IN_USE says who does. */
-    static VolumeConnection attached(AdminClient cluster, String name, Attachment.Mode mode)
+    static VolumeConnection attached(ChosenVolume chosen, Attachment.Mode mode)
             throws InterruptedException {
         return new VolumeConnection(
-                cluster, client -> client.attach(name, mode), AttachedVolume::detach);
+                chosen, client -> client.attach(chosen.id(), mode), AttachedVolume::detach);
     }
 
     /** Opens a snapshot, which nobody needs to be kept from. */
-    static VolumeConnection ofSnapshot(AdminClient cluster, SnapshotName name)
+    static VolumeConnection ofSnapshot(ChosenVolume chosen, SnapshotView which)
             throws InterruptedException {
         return new VolumeConnection(
-                cluster,
-                client -> client.openSnapshot(name),
+                chosen,
+                client -> open(client, chosen.id(), which),
                 snapshot -> {
                     snapshot.close();
                     return CompletableFuture.completedFuture(null);
                 });
+    }
+
+    /** Snapshots are opened by name, so this finds the present one, and checks what it got. */
+    private static CompletableFuture<OpenSnapshot> open(
+            MirachClient client, VolumeId volume, SnapshotView which) {
+        return client.newestImage(MapScope.ofIds(Set.of(volume)))
+                .thenApply(image -> image.volumes().find(volume).orElseThrow(() -> gone(which)))
+                .thenCompose(now -> client.openSnapshot(new SnapshotName(now.name(), which.name())))
+                .thenApply(
+                        opened -> {
+                            if (opened.id() != which.id()) {
+                                opened.close();
+                                throw gone(which);
+                            }
+                            return opened;
+                        });
+    }
+
+    private static MirachException gone(SnapshotView snapshot) {
+        return new MirachException(
+                ErrorCode.NO_SUCH_SNAPSHOT,
+                "snapshot %s@%s was deleted or replaced meanwhile"
+                        .formatted(snapshot.volume(), snapshot.name()));
     }
 
     private static MirachClientConfig config(AdminClient cluster) {
@@ -102,13 +133,17 @@ final class VolumeConnection implements AutoCloseable {
                 .with(cluster.credentials());
     }
 
+    ChosenVolume chosen() {
+        return chosen;
+    }
+
     VolumeIo volume() {
         return volume;
     }
 
     /** Opens a snapshot beside it, until this is closed. */
-    OpenSnapshot open(SnapshotName name) throws InterruptedException {
-        OpenSnapshot snapshot = get(client.openSnapshot(name));
+    OpenSnapshot open(SnapshotView which) throws InterruptedException {
+        OpenSnapshot snapshot = get(open(client, chosen.id(), which));
         beside.add(snapshot);
         return snapshot;
     }

@@ -3,6 +3,8 @@ package io.mirach.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.mirach.admin.access.AccessClient;
+import io.mirach.admin.access.JoinRequest;
 import io.mirach.model.SnapshotName;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.HttpEndpoint;
@@ -16,6 +18,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class AdminClientTest {
     private static final ClusterView UNINITIALISED =
@@ -195,6 +199,50 @@ class AdminClientTest {
             assertThat(ErrorView.httpStatusOf(code))
                     .as(code.name())
                     .isBetween(code == ErrorCode.OK ? 200 : 400, code == ErrorCode.OK ? 200 : 599);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "502, <html>, UNKNOWN_OUTCOME",
+        "503, null, UNREACHABLE",
+        "504, {\"code\": 504}, UNKNOWN_OUTCOME",
+        "429, '', UNREACHABLE"
+    })
+    void whatAProxyAnswersIsANodeThatIsAwayOrLate(int status, String page, ErrorCode ofChange) {
+        for (String call : List.of("GET /v1/cluster", "GET /healthz", "DELETE /v1/trash")) {
+            first.raw(call, status, page);
+        }
+        second.on("GET /v1/cluster", UNINITIALISED).on("DELETE /v1/trash", "");
+
+        assertThat(client().cluster()).isEqualTo(UNINITIALISED);
+        client().forOneTask().emptyTrash();
+        assertThat(first.calls()).doesNotContain("DELETE /v1/trash");
+
+        AdminClient alone = new AdminClient(List.of(first.endpoint()));
+        assertThat(failureOf(alone::cluster).code()).isEqualTo(ErrorCode.UNREACHABLE);
+        assertThat(failureOf(alone::emptyTrash).code()).isEqualTo(ofChange);
+    }
+
+    @Test
+    void aChangeThatAProxyGaveUpOnIsNotRepeated() {
+        first.raw("GET /healthz", 200, "ok").raw("DELETE /v1/trash", 504, "<html>");
+
+        assertThat(failureOf(client().forOneTask()::emptyTrash).code())
+                .isEqualTo(ErrorCode.UNKNOWN_OUTCOME);
+        assertThat(second.calls()).isEmpty();
+    }
+
+    @Test
+    void whoRedeemsACodeIsNotAdvisedToNameEndpoints() throws IOException {
+        try (DeadEndpoint down = new DeadEndpoint()) {
+            AccessClient access = new AccessClient(new AdminClient(List.of(down.endpoint())));
+            JoinRequest request =
+                    new JoinRequest("secret", "g", "key", List.of(), Optional.empty());
+
+            assertThat(failureOf(() -> access.join(request)).remedy())
+                    .contains("nodes run")
+                    .doesNotContain("--endpoint");
         }
     }
 }

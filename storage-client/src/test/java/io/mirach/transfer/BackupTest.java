@@ -80,7 +80,7 @@ class BackupTest {
     private static void imported(byte[] stream, SparseVolume target, ContentDigest digest)
             throws IOException, InterruptedException {
         BackupImport.apply(
-                new BackupStream.Reader(new ByteArrayInputStream(stream)),
+                new BackupStream.Reader(new ByteArrayInputStream(stream), false),
                 target,
                 digest,
                 done -> {});
@@ -206,5 +206,31 @@ class BackupTest {
         pinned.add(3, one, 0);
         assertThat(pinned)
                 .hasToString("194b6dfd35d3638208477201fa1c27a49e9f360ef83b9461feb4f1cf6ff4c992");
+    }
+
+    @Test
+    void onlyZeroesAndTheRestOfADeviceMayFollowABackup() throws Exception {
+        change(3);
+        disk.takeSnapshot(1);
+        byte[] stream = exported(Optional.empty(), 1, ContentDigest.ofNothing());
+        byte[] longer = Arrays.copyOf(stream, 2 * stream.length);
+        importWhole(longer, false);
+
+        longer[longer.length - 1] = 1;
+        importWhole(longer, true);
+        assertThatThrownBy(() -> importWhole(longer, false))
+                .hasMessage("other data follows the backup's %d bytes", stream.length);
+
+        System.arraycopy(stream, 0, longer, stream.length, stream.length);
+        assertCode(ErrorCode.MALFORMED, () -> importWhole(longer, false));
+        assertCode(ErrorCode.MALFORMED, () -> importWhole(longer, true));
+    }
+
+    private static void importWhole(byte[] stream, boolean onDevice) throws Exception {
+        BackupImport.apply(
+                new BackupStream.Reader(new ByteArrayInputStream(stream), onDevice),
+                new SparseVolume("copy", SIZE_BYTES),
+                ContentDigest.ofNothing(),
+                done -> {});
     }
 }

@@ -2,14 +2,23 @@ package io.mirach.ops.clients;
 
 import static io.mirach.ops.clients.DevCluster.awaitByCommand;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mirach.admin.AdminClient;
+import io.mirach.model.SnapshotName;
+import java.io.ByteArrayInputStream;
+import java.io.FileInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.RandomAccessFile;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -135,5 +144,116 @@ class ImportIT {
         assertThat(cluster.mirach("volume", "show", "half")).contains("unfinished-import");
         cluster.mirach("volume", "import", disk.toString(), "full");
         assertThat(cluster.mirach("volume", "show", "full")).doesNotContain("unfinished-import");
+    }
+
+    @Test
+    void aBackupStaysWithItsVolumeWhenAnotherTakesTheName() throws IOException {
+        try (BackupUser user = new BackupUser(cluster.endpoints(), work)) {
+            for (String volume : List.of("db", "db-new")) {
+                user.run("volume create " + volume + " --size 2MiB");
+                user.writeAndTake(volume + "@a", 0);
+            }
+            Path pipe = pipe("db.mbk");
+            CompletableFuture<String> export =
+                    CompletableFuture.supplyAsync(() -> user.run("volume export db@a ./db.mbk"));
+            try (InputStream backup = new FileInputStream(pipe.toFile())) {
+                assertThat(backup.read()).isEqualTo('M');
+                user.run("volume rename db db-old");
+                user.run("volume rename db-new db");
+                backup.transferTo(OutputStream.nullOutputStream());
+            }
+            export.join();
+
+            assertThat(user.admin().snapshots("db").get(0).digest()).isEmpty();
+            assertThat(user.admin().snapshots("db-old").get(0).digestConfirmed()).isTrue();
+        }
+    }
+
+    @Test
+    void aDigestThatWasRecordedForAnotherVolumeIsHealed() throws IOException {
+        try (BackupUser user = new BackupUser(cluster.endpoints(), work)) {
+            for (String volume : List.of("web", "other")) {
+                user.run("volume create " + volume + " --size 2MiB");
+                user.writeAndTake(volume + "@a", 0);
+            }
+            user.writeAndTake("web@b", 1);
+            user.writeAndTake("web@c", 1);
+            user.run("volume export other@a ./other.mbk");
+            AdminClient admin = user.admin();
+            String wrong = admin.snapshots("other").get(0).digest().orElseThrow();
+            admin.recordDigest(new SnapshotName("web", "a"), wrong);
+            admin.recordDigest(new SnapshotName("web", "c"), wrong);
+
+            assertThat(user.run("volume export web@b ./web-b.mbk --from a")).contains("warning");
+
+            assertThat(admin.snapshots("web").get(2).digest()).as("inherited").isEmpty();
+            assertThat(
+                            user.attempt(
+                                            "volume import ./web-b.mbk other",
+                                            InputStream.nullInputStream())
+                                    .output())
+                    .contains("CONFLICT");
+            assertThat(user.run("volume export web@a ./web-a.mbk")).doesNotContain("warning");
+            user.run("volume import ./web-a.mbk web-copy");
+            user.run("volume import ./web-b.mbk web-copy");
+            user.assertEqual("web@b", "web-copy@b");
+            AdminClient byId = admin.forOneTask();
+            byId.snapshots("web");
+            assertThatThrownBy(() -> byId.recordDigest(new SnapshotName("web", "a"), wrong))
+                    .hasMessageContaining("when it was read before");
+        }
+    }
+
+    @Test
+    void incrementsCrossChangesOfSizeAlsoAfterATryThatBrokeOff() throws IOException {
+        try (BackupUser user = new BackupUser(cluster.endpoints(), work)) {
+            user.run("volume create log --size 4MiB");
+            user.writeAndTake("log@s0", 3);
+            user.run("volume export log@s0 ./s0.mbk");
+            user.run("volume import ./s0.mbk log-copy");
+            user.run("snapshot rm log-copy@s0");
+            int[][] sizes = {{8}, {3}, {1, 4}};
+            for (int step = 0; step < sizes.length; step++) {
+                for (int size : sizes[step]) {
+                    user.run("volume resize log " + size + "MiB --shrink");
+                }
+                String next = "s" + (step + 1);
+                user.writeAndTake("log@" + next, 2 - step);
+                user.run("volume export log@%s ./%s.mbk --from s%d".formatted(next, next, step));
+                byte[] increment = Files.readAllBytes(work.resolve(next + ".mbk"));
+                String remedy = "snapshot rollback log-copy@s" + step;
+                InputStream brokenOff =
+                        new ByteArrayInputStream(increment, 0, increment.length - 1);
+                assertThat(
+                                user.attempt("volume import - log-copy --format backup", brokenOff)
+                                        .output())
+                        .contains(remedy);
+
+                user.run(remedy + " --yes");
+                user.run("volume import ./" + next + ".mbk log-copy");
+
+                user.assertEqual("log@" + next, "log-copy@" + next);
+            }
+        }
+    }
+
+    @Test
+    void aRollbackHitsOnlyWhatTheUserWasAskedAbout() {
+        try (BackupUser user = new BackupUser(cluster.endpoints(), work)) {
+            user.run("volume create app --size 1MiB");
+            user.run("snapshot create app@a");
+            InputStream slowAnswer =
+                    new ByteArrayInputStream("app\n".getBytes(StandardCharsets.UTF_8)) {
+                        @Override
+                        public synchronized int read(byte[] into, int from, int length) {
+                            user.run("snapshot rm app@a");
+                            user.run("snapshot create app@a");
+                            return super.read(into, from, length);
+                        }
+                    };
+
+            assertThat(user.attempt("snapshot rollback app@a", slowAnswer).output())
+                    .contains("PRECONDITION_FAILED");
+        }
     }
 }

@@ -68,7 +68,11 @@ final class SnapshotDiffCommand extends ReadCommand<ChangesView> {
 
     @Override
     protected ChangesView fetch(AdminClient client) {
-        return client.changes(from(), to());
+        // The changes come in pages: all must be of the snapshots that have these names now.
+        client.snapshots(from().volume());
+        ChangesView changes = client.changes(from(), to());
+        to().ifPresent(newer -> client.snapshot(new SnapshotName(from().volume(), newer)));
+        return changes;
     }
 
     @Override

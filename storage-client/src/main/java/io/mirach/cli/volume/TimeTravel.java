@@ -29,7 +29,9 @@ final class TimeTravel {
     static SnapshotName choose(
             AdminClient client, String volume, String option, String text, long nowMs) {
         long atMs = momentMs(option, text, nowMs);
-        return newestAt(volume, client.snapshots(VolumeCommands.checkedName(volume)), atMs);
+        // From here on the name means this volume.
+        client.volume(VolumeCommands.checkedName(volume));
+        return newestAt(volume, client.snapshots(volume), atMs);
     }
 
     /** {@code 15m}: so long ago; else as {@link Moment} reads it. */

@@ -81,7 +81,13 @@ class ClusterInitTest extends CliOnFakeServer {
             assertThat(run.err()).contains("waiting for placement groups: 1 of 3 served\n");
             assertThat(run.out())
                     .isEqualTo("cluster " + id + " serves: 0 nodes, 3 placement groups\n");
-            assertThat(server.received().get(0).body().orElseThrow().get("nodes")).hasSize(3);
+            assertThat(
+                            server.received().stream()
+                                    .flatMap(call -> call.body().stream())
+                                    .findFirst()
+                                    .orElseThrow()
+                                    .get("nodes"))
+                    .hasSize(3);
         }
     }
 

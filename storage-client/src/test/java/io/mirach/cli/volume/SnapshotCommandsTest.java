@@ -153,6 +153,8 @@ class SnapshotCommandsTest extends CliOnFakeServer {
 
     @Test
     void diffShowsAllPagesAsOne() {
+        server.on("GET /v1/volumes/vm1/snapshots", List.of(monday(Snapshot.State.READY)))
+                .on("GET /v1/volumes/vm1/snapshots/monday", monday(Snapshot.State.READY));
         server.on(
                         "GET /v1/volumes/vm1/snapshots/sunday/changes?offset=0",
                         changes(Optional.empty(), 8192, new ChangesView.Range(4096, 4096)))
@@ -237,5 +239,15 @@ class SnapshotCommandsTest extends CliOnFakeServer {
         }
         assertThat(run("snapshot", "protect", "vm1@a", "--off", "--for", "1h").exitCode())
                 .isEqualTo(2);
+    }
+
+    @Test
+    void aClusterAtLevel0IsAskedWithoutTheId() {
+        String look = "GET /v1/volumes/vm1/snapshots/monday";
+        server.on("POST /v1/volumes/vm1/snapshots", monday(Snapshot.State.SEALING))
+                .refuse(look, "UNSUPPORTED_VERSION", "If-Match needs a cluster at level 1", "")
+                .on(look, monday(Snapshot.State.READY));
+
+        assertThat(run("snapshot", "create", "vm1@monday").exitCode()).isZero();
     }
 }

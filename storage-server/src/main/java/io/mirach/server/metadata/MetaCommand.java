@@ -54,6 +54,7 @@ import io.mirach.model.ClusterImage;
     @JsonSubTypes.Type(value = SnapshotCommand.LayerSealed.class, name = "layer-sealed"),
     @JsonSubTypes.Type(value = SnapshotCommand.AbortSnapshot.class, name = "abort-snapshot"),
     @JsonSubTypes.Type(value = SnapshotCommand.RecordDigest.class, name = "record-digest"),
+    @JsonSubTypes.Type(value = SnapshotCommand.ConfirmDigest.class, name = "confirm-digest"),
     @JsonSubTypes.Type(value = VolumeCommand.VolumeDropped.class, name = "volume-dropped"),
     @JsonSubTypes.Type(value = SnapshotCommand.RollBack.class, name = "roll-back"),
     @JsonSubTypes.Type(value = SnapshotCommand.DeleteSnapshot.class, name = "delete-snapshot"),

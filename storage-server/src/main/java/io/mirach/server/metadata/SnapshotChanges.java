@@ -302,6 +302,41 @@ final class SnapshotChanges {
                 : Optional.empty();
     }
 
+    static MetaTransition confirmDigest(
+            MetaState state, ClusterImage image, SnapshotCommand.ConfirmDigest command) {
+        Optional<Volume> found = image.volumes().find(command.volume());
+        Optional<Snapshot> unconfirmed =
+                found.flatMap(v -> v.snapshot(command.snapshot()))
+                        .filter(
+                                s ->
+                                        s.state() == Snapshot.State.READY
+                                                && s.digestConfirmed().isEmpty());
+        if (unconfirmed.isEmpty()) {
+            return recordDigest(
+                    state,
+                    image,
+                    new SnapshotCommand.RecordDigest(
+                            command.volume(), command.snapshot(), command.digest()));
+        }
+        Volume volume = found.get();
+        if (!unconfirmed.get().digest().orElse(command.digest()).equals(command.digest())) {
+            // Digests follow from each other, so the others may have inherited the error.
+            volume =
+                    volume.with(
+                            volume.head(),
+                            volume.snapshots().stream()
+                                    .map(
+                                            s ->
+                                                    s.digestConfirmed().isPresent()
+                                                            ? s
+                                                            : s.withoutDigest())
+                                    .toList(),
+                            volume.sealing());
+        }
+        Snapshot confirmed = unconfirmed.get().withConfirmedDigest(command.digest());
+        return MetaTransition.to(state, ImageEdit.put(image, volume.withSnapshot(confirmed)));
+    }
+
     static MetaTransition recordDigest(
             MetaState state, ClusterImage image, SnapshotCommand.RecordDigest command) {
         Optional<Volume> volume = Optional.ofNullable(image.volumes().get(command.volume()));

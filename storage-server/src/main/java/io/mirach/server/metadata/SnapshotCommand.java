@@ -1,6 +1,7 @@
 package io.mirach.server.metadata;
 
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Protection;
 import io.mirach.model.VolumeId;
 import java.util.List;
@@ -146,6 +147,22 @@ public sealed interface SnapshotCommand extends MetaCommand {
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return SnapshotChanges.recordDigest(state, image, this);
+        }
+    }
+
+    /**
+     * The same from someone who went by the snapshot's id. It replaces a digest that is not
+     * confirmed.
+     */
+    record ConfirmDigest(VolumeId volume, long snapshot, String digest) implements SnapshotCommand {
+        @Override
+        public int level() {
+            return ClusterLevel.CHECKS_AT_APPLY;
+        }
+
+        @Override
+        public MetaTransition apply(MetaState state, ClusterImage image) {
+            return SnapshotChanges.confirmDigest(state, image, this);
         }
     }
 }

@@ -13,6 +13,7 @@ import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.Json;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -101,8 +102,13 @@ class RecoveryChangesTest {
         apply(new SnapshotCommand.LayerSealed(volume, snapshot)).orThrow();
         apply(new SnapshotCommand.RecordDigest(volume, snapshot, "before")).orThrow();
         assertThat(onlySnapshot(volume).digest()).contains("before");
+        assertThat(Json.mapper().valueToTree(onlySnapshot(volume)).toString())
+                .as("below level 4")
+                .doesNotContain("digestConfirmed");
+        apply(new SnapshotCommand.ConfirmDigest(volume, snapshot, "before")).orThrow();
         apply(recover(BEFORE, FIRST, NEXT)).orThrow();
         assertThat(onlySnapshot(volume).digest()).isEmpty();
+        assertThat(onlySnapshot(volume).digestConfirmed()).isEmpty();
         apply(new SnapshotCommand.RecordDigest(volume, snapshot, "now")).orThrow();
     }
 

@@ -11,6 +11,7 @@ import io.mirach.admin.VolumeView;
 import io.mirach.model.Block;
 import io.mirach.model.BlockRange;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Protection;
 import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotName;
@@ -180,7 +181,8 @@ public final class SnapshotAdmin {
                         .toList(),
                 snapshot.scheduled(),
                 snapshot.digest(),
-                snapshot.set());
+                snapshot.set(),
+                snapshot.digestConfirmed().isPresent());
     }
 
     public SnapshotView recordDigest(
@@ -188,6 +190,13 @@ public final class SnapshotAdmin {
         ClusterImage image = leader.readyImage();
         Volume volume = ClusterService.requireVolume(image, name.volume());
         Snapshot snapshot = requireReady(volume, name, guard);
+        if (!guard.equals(IfMatch.ANY)
+                && leader.level().inForce() >= ClusterLevel.CHECKS_AT_APPLY) {
+            leader.change(
+                    new SnapshotCommand.ConfirmDigest(
+                            volume.id(), snapshot.id(), request.digest()));
+            return view(image, volume, snapshot.withConfirmedDigest(request.digest()));
+        }
         leader.change(
                 new SnapshotCommand.RecordDigest(volume.id(), snapshot.id(), request.digest()));
         return view(image, volume, snapshot.withDigest(request.digest()));
