@@ -12,7 +12,7 @@
   <artifactId>mirach-architecture</artifactId>
   <name>Mirach: which package may know which</name>
   <description>
-    Runs ArchUnit before all other modules are built and tested. For that it compiles their sources in one go,
+    Runs ArchUnit and japicmp before all other modules are built and tested. For that it compiles their sources in one go,
     without Error Prone. So it needs the libraries that they are compiled against. Nothing depends on it.
   </description>
 
@@ -91,6 +91,12 @@
       <artifactId>archunit-junit5</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>com.github.siom79.japicmp</groupId>
+      <artifactId>japicmp</artifactId>
+      <version>0.27.0</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
@@ -120,7 +126,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <argLine>-XX:TieredStopAtLevel=1</argLine>
-          <forkCount>1</forkCount>
+          <forkCount>2</forkCount>
         </configuration>
       </plugin>
     </plugins>

@@ -29,6 +29,36 @@ public record CreateVolumeRequest(
         labels = Objects.requireNonNullElse(labels, VolumeLabels.NONE);
     }
 
+    /**
+     * Programs of release 0.1 link to this one. Without the next two it would make calls ambiguous.
+     */
+    public CreateVolumeRequest(
+            String name,
+            long sizeBytes,
+            int extentBytes,
+            Boolean strictReads,
+            VolumeLabels labels) {
+        this(name, sizeBytes, Integer.valueOf(extentBytes), strictReads, labels);
+    }
+
+    public CreateVolumeRequest(
+            String name,
+            long sizeBytes,
+            int extentBytes,
+            boolean strictReads,
+            VolumeLabels labels) {
+        this(name, sizeBytes, Integer.valueOf(extentBytes), Boolean.valueOf(strictReads), labels);
+    }
+
+    public CreateVolumeRequest(
+            String name,
+            long sizeBytes,
+            Integer extentBytes,
+            boolean strictReads,
+            VolumeLabels labels) {
+        this(name, sizeBytes, extentBytes, Boolean.valueOf(strictReads), labels);
+    }
+
     /** Its reads trust the leader's lease; without labels. */
     public CreateVolumeRequest(String name, long sizeBytes, int extentBytes) {
         this(name, sizeBytes, extentBytes, false, VolumeLabels.NONE);

@@ -5,11 +5,14 @@ import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Gateway;
 import io.mirach.model.SnapshotName;
+import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.cluster.EndedExport;
 import io.mirach.protocol.cluster.MapScope;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -36,8 +39,31 @@ public interface MirachClient extends AutoCloseable {
     CompletableFuture<ClusterImage> newestImage(MapScope also);
 
     /**
-     * As {@link #newestImage}, but without need of a meta leader. If none answers soon, it is the
-     * map of any member of the meta group, and otherwise {@link #image}.
+     * As {@link #newestImage(MapScope)}, with all volumes that exist and that the caller may see.
+     *
+     * @deprecated it asks for one page of volumes after the other; name those that you need
+     */
+    @Deprecated
+    default CompletableFuture<ClusterImage> newestImage() {
+        return withPagesAfter("", new HashSet<>());
+    }
+
+    private CompletableFuture<ClusterImage> withPagesAfter(String name, Set<VolumeId> found) {
+        return newestImage(MapScope.ofPage(name))
+                .thenCompose(
+                        image -> {
+                            List<Volume> page = MapScope.page(image, name);
+                            page.forEach(volume -> found.add(volume.id()));
+                            // The pages are of different versions, and the result must be of one.
+                            return page.size() < MapScope.PAGE_VOLUMES
+                                    ? newestImage(MapScope.ofIds(found))
+                                    : withPagesAfter(page.get(page.size() - 1).name(), found);
+                        });
+    }
+
+    /**
+     * As {@link #newestImage(MapScope)}, but without need of a meta leader. If none answers soon,
+     * it is the map of any member of the meta group, and otherwise {@link #image}.
      */
     CompletableFuture<ClusterImage> recentImage(MapScope also);
 
@@ -88,7 +114,12 @@ public interface MirachClient extends AutoCloseable {
 
     /** Announces a gateway; repeat every few seconds while it lives. */
     default CompletableFuture<Void> registerGateway(Gateway gateway) {
-        return registerGateway(gateway, List.of(), Optional.empty(), 0);
+        return registerGateway(gateway, List.of());
+    }
+
+    /** As {@link #registerGateway(Gateway)}, with the exports that were taken from it. */
+    default CompletableFuture<Void> registerGateway(Gateway gateway, List<EndedExport> ended) {
+        return registerGateway(gateway, ended, Optional.empty(), 0);
     }
 
     /**

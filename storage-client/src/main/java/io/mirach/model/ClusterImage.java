@@ -34,7 +34,8 @@ public record ClusterImage(
         VolumeTable volumes,
         AccessTable access,
         Map<String, Gateway> gateways,
-        Map<String, Project> projects) {
+        Map<String, Project> projects)
+        implements TablesAsMaps {
     public ClusterImage {
         Objects.requireNonNull(clusterId, "clusterId");
         Objects.requireNonNull(metaGroupId, "metaGroupId");
@@ -63,12 +64,37 @@ public record ClusterImage(
                 clusterId,
                 metaGroupId,
                 metaReplicas,
+                nodes,
+                placementGroups,
+                volumes,
+                access,
+                gateways,
+                Map.of());
+    }
+
+    /** Of plain maps. */
+    public ClusterImage(
+            long version,
+            UUID clusterId,
+            UUID metaGroupId,
+            ReplicaSet metaReplicas,
+            Map<String, StorageNode> nodes,
+            Map<PlacementGroupId, PlacementGroup> placementGroups,
+            Map<VolumeId, Volume> volumes,
+            Map<VolumeId, VolumeAccess> access,
+            Map<String, Gateway> gateways,
+            Map<String, Project> projects) {
+        this(
+                version,
+                clusterId,
+                metaGroupId,
+                metaReplicas,
                 NodeTable.of(nodes),
                 GroupTable.of(placementGroups),
                 VolumeTable.of(volumes),
                 AccessTable.of(access),
                 gateways,
-                Map.of());
+                projects);
     }
 
     /** A table by names in the form that its versions share. */

@@ -122,4 +122,9 @@ public record Project(String name, Quota quota) {
         VolumeName.check(name);
         quota = quota == null ? Quota.NONE : quota;
     }
+
+    /** What the project of that name has. */
+    public static Use useOf(ClusterImage image, String project) {
+        return image.volumes().useOf(project);
+    }
 }

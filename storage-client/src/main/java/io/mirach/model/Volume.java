@@ -258,6 +258,11 @@ public record Volume(
         return new SnapshotTree(snapshots, headBase);
     }
 
+    /** Whether this is a clone that reads from that volume. */
+    public boolean isCloneOf(VolumeId parent) {
+        return origin.filter(o -> o.volume().equals(parent)).isPresent();
+    }
+
     /** With a snapshot that it has, changed. */
     public Volume withSnapshot(Snapshot changed) {
         return withSnapshots(

@@ -1,0 +1,89 @@
+package io.mirach.server.security;
+
+import static io.mirach.server.security.ClosedCluster.done;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mirach.admin.CreateVolumeRequest;
+import io.mirach.admin.VolumeView;
+import io.mirach.admin.access.GrantRequest;
+import io.mirach.client.MirachClient;
+import io.mirach.model.Attachment;
+import io.mirach.model.Volume;
+import io.mirach.model.trust.Role;
+import io.mirach.protocol.cluster.MapScope;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The Java client as other programs use it. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class JavaClientIT {
+    private static final Path PAGE = Path.of("../docs/java-client.md");
+
+    private ClosedCluster cluster;
+    private MirachClient client;
+
+    @BeforeAll
+    void start(@TempDir Path folder) throws Exception {
+        cluster = new ClosedCluster(folder, 3, Optional.empty());
+        client = cluster.client("program", cluster.user(Role.ADMIN, "program"));
+    }
+
+    @AfterAll
+    void stop() {
+        cluster.close();
+    }
+
+    @Test
+    void theExampleOfTheManualWritesReadsAndDetaches(@TempDir Path folder) throws Exception {
+        cluster.admin().createVolume(new CreateVolumeRequest("scratch", 1 << 20, 0));
+        Path source =
+                Files.writeString(
+                        folder.resolve("Hello.java"),
+                        Files.readString(PAGE).split("```(java)?", -1)[1]);
+        Path ca = Files.writeString(folder.resolve("ca.pem"), cluster.access().authority().pem());
+        Path output = folder.resolve("output");
+        ProcessBuilder java =
+                new ProcessBuilder(
+                        System.getProperty("java.home") + "/bin/java",
+                        "-XX:TieredStopAtLevel=1",
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        source.toString(),
+                        String.join(",", cluster.nodes.httpAddresses()),
+                        "scratch");
+        java.environment().put("MIRACH_CA", ca.toString());
+        java.environment()
+                .put(
+                        "MIRACH_TOKEN",
+                        cluster.access().createToken(GrantRequest.of(Role.ADMIN, "hello")).token());
+        Process example = java.redirectErrorStream(true).redirectOutput(output.toFile()).start();
+        try {
+            assertThat(example.waitFor()).as(Files.readString(output)).isZero();
+        } finally {
+            example.destroyForcibly();
+        }
+        assertThat(Files.readAllLines(output)).contains("hello, volume");
+        assertThat(
+                        ClosedCluster.read(
+                                done(client.attach("scratch", Attachment.Mode.READ_WRITE)), 1))
+                .isEqualTo('h');
+    }
+
+    @Test
+    @SuppressWarnings("deprecation")
+    void theNewestImageWithoutAScopeHasAllVolumes() throws Exception {
+        for (int number = 0; number <= MapScope.PAGE_VOLUMES; number++) {
+            cluster.admin().createVolume(new CreateVolumeRequest("v" + number, 1 << 20, 0));
+        }
+        assertThat(done(client.newestImage()).volumes().values())
+                .extracting(Volume::name)
+                .containsExactlyInAnyOrderElementsOf(
+                        cluster.admin().volumes().stream().map(VolumeView::name).toList());
+    }
+}
