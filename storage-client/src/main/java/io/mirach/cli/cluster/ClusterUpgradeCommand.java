@@ -2,12 +2,15 @@ package io.mirach.cli.cluster;
 
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.NodeSummary;
 import io.mirach.admin.NodeView;
 import io.mirach.admin.Routes;
 import io.mirach.admin.StatusView;
 import io.mirach.admin.UpgradeView;
 import io.mirach.cli.ChangeCommand;
+import io.mirach.model.ClusterLevel;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -38,7 +41,29 @@ final class ClusterUpgradeCommand extends ChangeCommand {
 
     private static UpgradeView look(AdminClient client) {
         StatusView status = client.status();
-        return status.upgrade().orElseThrow(() -> older(status.metaLeader().orElse("?")));
+        return status.upgrade()
+                .filter(
+                        view ->
+                                !view.upToDate()
+                                        || !hasNodeAbove(view.newestLevel(), status, client))
+                .orElseThrow(() -> older(status.metaLeader().orElse("?")));
+    }
+
+    /** A leader of an older release takes its own level for the newest. */
+    private static boolean hasNodeAbove(int level, StatusView status, AdminClient client) {
+        return level < ClusterLevel.NEWEST
+                && status.nodes().stream()
+                        .filter(node -> node.state() == NodeSummary.State.UP)
+                        .anyMatch(node -> levelOf(node, client) > level);
+    }
+
+    private static int levelOf(NodeSummary node, AdminClient client) {
+        try {
+            return client.at(HttpEndpoint.parse(node.httpAddress())).node().level().orElse(0);
+        } catch (MirachException outOfReach) {
+            // As behind a proxy: the leader's word stands.
+            return 0;
+        }
     }
 
     private static MirachException older(String node) {
