@@ -6,6 +6,7 @@ import com.codahale.metrics.Metric;
 import io.mirach.metrics.Metrics.CountedTimer;
 import io.mirach.metrics.Metrics.Family;
 import io.mirach.metrics.Metrics.Type;
+import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Map;
@@ -79,10 +80,7 @@ final class PrometheusText {
         DurationBuckets buckets = timer.buckets();
         long[] counts = buckets.cumulative();
         for (int i = 0; i < counts.length; i++) {
-            String bound =
-                    i < counts.length - 1
-                            ? Double.toString(DurationBuckets.SHOWN_SECONDS[i])
-                            : "+Inf";
+            String bound = i < counts.length - 1 ? bound(DurationBuckets.SHOWN_SECONDS[i]) : "+Inf";
             out.append(family).append("_bucket{").append(labels);
             out.append(labels.isEmpty() ? "" : ",").append("le=\"").append(bound).append("\"} ");
             out.append(counts[i]).append('\n');
@@ -91,6 +89,13 @@ final class PrometheusText {
         out.append(family).append("_count").append(braced).append(' ');
         out.append(counts[counts.length - 1]).append('\n');
         sample(family + "_sum" + braced, buckets.sumSeconds());
+    }
+
+    /** OpenMetrics prescribes 0.00025. In the older format scripts look for 2.5E-4. */
+    private String bound(double seconds) {
+        return openMetrics && seconds < 1
+                ? BigDecimal.valueOf(seconds).stripTrailingZeros().toPlainString()
+                : Double.toString(seconds);
     }
 
     private void sample(String name, double value) {

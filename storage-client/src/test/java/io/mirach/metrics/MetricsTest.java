@@ -67,6 +67,8 @@ class MetricsTest {
                         "t_seconds_bucket{op=\"READ\",le=\"+Inf\"} 4",
                         "t_seconds_count{op=\"READ\"} 4",
                         "t_seconds_sum{op=\"READ\"} 11.020501");
+        assertThat(text("application/openmetrics-text"))
+                .contains("le=\"0.00025\"", "le=\"0.0005\"", "le=\"10.0\"");
     }
 
     @Test

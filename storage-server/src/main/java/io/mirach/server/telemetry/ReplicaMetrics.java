@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
 
 /** Metrics of a node's replicas and data dirs, of one moment. */
@@ -103,6 +104,10 @@ public final class ReplicaMetrics {
                 "How long an fsync of a Raft log takes of late; 0 if there was" + " none.",
                 NodeHeartbeat.DirUsage::syncMs);
         dirs(
+                "mirach_dir_sync_seconds",
+                "How long an fsync of a Raft log takes of late; 0 if there was none.",
+                dir -> dir.syncMs() / 1000.0);
+        dirs(
                 "mirach_dir_room_is_low",
                 "1 while writes are refused for lack of room on a data dir's disk.",
                 dir -> dir.room() == Room.LOW ? 1 : 0);
@@ -155,9 +160,9 @@ public final class ReplicaMetrics {
                                 .sum());
     }
 
-    private void dirs(String name, String help, ToLongFunction<NodeHeartbeat.DirUsage> value) {
+    private void dirs(String name, String help, ToDoubleFunction<NodeHeartbeat.DirUsage> value) {
         for (NodeHeartbeat.DirUsage dir : seen.dirs()) {
-            look.add(name, help, value.applyAsLong(dir), "dir", dir.path());
+            look.add(name, help, value.applyAsDouble(dir), "dir", dir.path());
         }
     }
 
