@@ -35,6 +35,11 @@ public final class FrameDecoder extends ChannelInboundHandlerAdapter {
         maxBodyBytes = bodyBytes;
     }
 
+    /** What is allocated for a frame that has not arrived whole. */
+    public int arrivingBytes() {
+        return body == null ? 0 : bodyBytes;
+    }
+
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         if (!(message instanceof ByteBuf in)) {

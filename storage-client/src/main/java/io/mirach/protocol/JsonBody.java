@@ -52,6 +52,13 @@ public final class JsonBody {
         return body.isReadable() && body.getUnsignedByte(body.readerIndex()) == FORMAT_DEFLATED;
     }
 
+    /** The most JSON that {@link #decode} would read. Borrows the body. */
+    public static long unpackedBytes(ByteBuf body) {
+        return isCompressed(body) && body.readableBytes() > 5
+                ? body.getUnsignedInt(body.readerIndex() + 1)
+                : body.readableBytes();
+    }
+
     private static ByteBuf deflated(byte[] json, ByteBufAllocator allocator) {
         byte[] compressed = new byte[Frame.MAX_BODY_BYTES - 5];
         Deflater deflater = new Deflater(Deflater.BEST_SPEED);

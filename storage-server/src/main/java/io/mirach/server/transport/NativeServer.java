@@ -59,7 +59,9 @@ public final class NativeServer implements AutoCloseable {
             throws IOException {
         ChannelGroup connections =
                 new DefaultChannelGroup("native", GlobalEventExecutor.INSTANCE, true);
-        RequestRoutes routes = new RequestRoutes(handlers, self, clusterId, authenticator);
+        RequestRoutes routes =
+                new RequestRoutes(
+                        handlers, self, clusterId, authenticator, new CallerLimits(config));
         RequestMemory memory = new RequestMemory(config.maxBytesInAll());
         ServerBootstrap bootstrap =
                 new ServerBootstrap()

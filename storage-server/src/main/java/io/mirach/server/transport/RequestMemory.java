@@ -1,6 +1,6 @@
 package io.mirach.server.transport;
 
-import java.net.InetAddress;
+import io.mirach.protocol.Shares;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
@@ -11,7 +11,6 @@ import java.util.concurrent.atomic.AtomicLong;
  * its replies leaves room for others. Thread-safe.
  */
 final class RequestMemory {
-    private record Peer(InetAddress host, String name) {}
 
     /** What the connections of one peer hold. */
     private static final class Share {
@@ -22,7 +21,7 @@ final class RequestMemory {
 
     private final long maxBytes;
     private final AtomicLong bytes = new AtomicLong();
-    private final Map<Peer, Share> shares = new HashMap<>();
+    private final Map<Shares.Party, Share> shares = new HashMap<>();
 
     RequestMemory(long maxBytes) {
         this.maxBytes = maxBytes;
@@ -40,14 +39,16 @@ final class RequestMemory {
     final class Account {
         private Share share = new Share();
         private long ownBytes;
+        private boolean leavesReserve;
 
         /**
          * From now on it counts with the other connections of this peer. Called at most once.
          *
+         * @param leavesReserve whether it gets only half of what the others leave
          * @return what is to run when the connection has closed
          */
-        Runnable join(InetAddress host, String name) {
-            Peer peer = new Peer(host, name);
+        Runnable join(Shares.Party peer, boolean leavesReserve) {
+            this.leavesReserve = leavesReserve;
             synchronized (shares) {
                 share = shares.computeIfAbsent(peer, first -> new Share());
                 share.connections++;
@@ -56,7 +57,7 @@ final class RequestMemory {
             return () -> leave(peer);
         }
 
-        private void leave(Peer peer) {
+        private void leave(Shares.Party peer) {
             synchronized (shares) {
                 if (--share.connections == 0) {
                     shares.remove(peer);
@@ -80,7 +81,13 @@ final class RequestMemory {
          */
         boolean admits(long ofRequest) {
             long all = bytes.get();
-            return (all <= maxBytes && share.bytes.get() <= maxBytes / 2) || all <= ofRequest;
+            long most = leavesReserve ? maxBytes - all : maxBytes / 2;
+            return (all <= maxBytes && share.bytes.get() <= most) || all <= ofRequest;
+        }
+
+        /** Whether the peer holds far more than its reads and writes are ever given. */
+        boolean isOverdrawn() {
+            return share.bytes.get() > maxBytes / 4 * 3;
         }
 
         long ownBytes() {

@@ -18,6 +18,7 @@ final class RequestRoutes {
     private final RequestHandler[] byNumber;
     private final Opcode[] opcodes;
     private final Authenticator authenticator;
+    private final CallerLimits limits;
     private final String self;
     private final Supplier<Optional<UUID>> clusterId;
 
@@ -25,13 +26,16 @@ final class RequestRoutes {
             Map<Opcode, RequestHandler> handlers,
             String self,
             Supplier<Optional<UUID>> clusterId,
-            Authenticator authenticator) {
+            Authenticator authenticator,
+            CallerLimits limits) {
         if (handlers.containsKey(Opcode.HELLO) || handlers.containsKey(Opcode.PING)) {
             throw new IllegalArgumentException("HELLO and PING are answered by the server itself");
         }
         int highest = Arrays.stream(Opcode.values()).mapToInt(Opcode::number).max().orElse(0);
         this.byNumber = new RequestHandler[highest + 1];
-        handlers.forEach((opcode, handler) -> byNumber[opcode.number()] = handler);
+        handlers.forEach(
+                (opcode, handler) -> byNumber[opcode.number()] = limits.bounded(opcode, handler));
+        this.limits = limits;
         this.opcodes = new Opcode[highest + 1];
         handlers.keySet().forEach(opcode -> opcodes[opcode.number()] = opcode);
         this.authenticator = authenticator;
@@ -53,6 +57,10 @@ final class RequestRoutes {
 
     Authenticator authenticator() {
         return authenticator;
+    }
+
+    CallerLimits limits() {
+        return limits;
     }
 
     Hello hello() {

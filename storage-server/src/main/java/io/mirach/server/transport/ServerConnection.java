@@ -11,6 +11,7 @@ import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
+import io.mirach.protocol.Shares;
 import io.mirach.protocol.cluster.Hello;
 import io.mirach.protocol.data.ReadRequestCodec;
 import io.mirach.tls.Token;
@@ -24,7 +25,6 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOutboundBuffer;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -244,14 +244,35 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
                                     + expected.get()));
             return;
         }
+        peer = theirs.from();
+        try {
+            join(visitor.caller());
+        } catch (MirachException e) {
+            refuseAndClose(frame, charge, e);
+            return;
+        }
         greeted = true;
         frames.limit(Frame.MAX_BODY_BYTES);
-        peer = theirs.from();
-        if (channel.remoteAddress() instanceof InetSocketAddress remote) {
-            Runnable leave = memory.join(remote.getAddress(), peer);
-            channel.closeFuture().addListener(closed -> leave.run());
-        }
         reply(frame, charge, JsonBody.encode(ours, channel.alloc()));
+    }
+
+    /**
+     * From now on it counts for its caller. The name in a HELLO is believed only of who may be a
+     * node.
+     */
+    private void join(Caller caller) {
+        Shares.Party party =
+                caller.isUnchecked()
+                        ? Shares.Party.at(caller.address() + " " + peer)
+                        : Shares.Party.of(caller);
+        if (!caller.isUnchecked()) {
+            Shares.Held connection = routes.limits().connections.take(party, 1);
+            channel.closeFuture().addListener(closed -> connection.close());
+            channel.pipeline()
+                    .addLast(new ArrivingFrames(frames, routes.limits().arrivingBytes, party));
+        }
+        Runnable leave = memory.join(party, !caller.isUnchecked() && !party.administers());
+        channel.closeFuture().addListener(closed -> leave.run());
     }
 
     private Optional<MirachException> refusalOf(Hello theirs) {
@@ -313,9 +334,14 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
         requestsInFlight--;
         if (size > Frame.MAX_BODY_BYTES) {
             LOG.error("reply of {} bytes to opcode {} fits no frame", size, reply.opcode());
-            reply.body().release();
-            memory.add(-size);
-            write(tooLarge(reply));
+            replace(reply, ErrorCode.FRAME_TOO_LARGE, "the reply fits no frame");
+            return;
+        }
+        // Thousands of short polls may be answered at once, each with a long map.
+        if (reply.opcode() == Opcode.GET_MAP.number()
+                && reply.error() == ErrorCode.OK
+                && memory.isOverdrawn()) {
+            replace(reply, ErrorCode.BACK_PRESSURED, "too many replies are in memory");
             return;
         }
         writtenBytes += size;
@@ -330,12 +356,12 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
                         reply.body());
     }
 
-    private Reply tooLarge(Reply reply) {
+    private void replace(Reply reply, ErrorCode code, String why) {
+        long charged = reply.body().readableBytes();
+        reply.body().release();
         requestsInFlight++;
-        MirachException e =
-                new MirachException(ErrorCode.FRAME_TOO_LARGE, "the reply fits no frame");
-        ByteBuf body = ErrorReplyCodec.encode(e, channel.alloc());
-        return new Reply(reply.opcode(), reply.requestId(), 0, e.code(), body);
+        ByteBuf body = ErrorReplyCodec.encode(new MirachException(code, why), channel.alloc());
+        write(new Reply(reply.opcode(), reply.requestId(), charged, code, body));
     }
 
     private void flush() {
