@@ -16,9 +16,12 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 class GatewayHttpTest {
     private final GatewayMetrics metrics = new GatewayMetrics();
@@ -111,6 +114,8 @@ class GatewayHttpTest {
         assertThat(send("GET", "/healthz").statusCode()).isEqualTo(200);
         assertThat(send("HEAD", "/metrics").statusCode()).isEqualTo(200);
         assertThat(send("POST", "/metrics").statusCode()).isEqualTo(405);
+        assertThat(send("POST", "/metrics").headers().firstValue("Allow"))
+                .contains("GET, HEAD, OPTIONS");
         assertThat(send("GET", "/metrics/other").statusCode()).isEqualTo(404);
         assertThat(send("GET", "/").statusCode()).isEqualTo(404);
     }
@@ -138,6 +143,25 @@ class GatewayHttpTest {
                     .asString(StandardCharsets.US_ASCII)
                     .startsWith("HTTP/1.1 403")
                     .doesNotContain("jvm_");
+        }
+    }
+
+    @Test
+    @Timeout(25)
+    void callersThatStopInMidRequestHinderNobody() throws Exception {
+        List<Socket> stopped = new ArrayList<>();
+        try {
+            for (int i = 0; i < HttpThreads.MAX_REQUESTS + 8; i++) {
+                stopped.add(new Socket(InetAddress.getLoopbackAddress(), http.port()));
+                stopped.get(i)
+                        .getOutputStream()
+                        .write("GET /metrics HTTP/1.1\r\n".getBytes(StandardCharsets.US_ASCII));
+            }
+            assertThat(send("GET", "/metrics").statusCode()).isEqualTo(200);
+        } finally {
+            for (Socket caller : stopped) {
+                caller.close();
+            }
         }
     }
 }
