@@ -126,8 +126,7 @@ final class AccessRoutes {
                                 ErrorCode.INVALID_ARGUMENT,
                                 "the body needs a length, of at most " + MAX_JOIN_BYTES + " bytes");
                     }
-                    JoinRequest join =
-                            callers.amongStrangers(() -> body(request, JoinRequest.class));
+                    JoinRequest join = body(request, JoinRequest.class);
                     try {
                         routes.hereOrOnLeader(
                                 request,

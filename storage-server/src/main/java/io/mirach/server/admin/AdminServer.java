@@ -7,53 +7,42 @@ import io.javalin.Javalin;
 import io.javalin.config.JavalinConfig;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
-import io.javalin.http.HttpResponseException;
 import io.mirach.admin.ClusterView;
-import io.mirach.admin.ErrorView;
 import io.mirach.admin.InitRequest;
 import io.mirach.admin.NodeInitRequest;
 import io.mirach.admin.Routes;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.metrics.Metrics;
 import io.mirach.model.trust.Permission;
-import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.WebPageGuard;
 import io.mirach.server.admin.http.ApiCallers;
 import io.mirach.server.admin.http.ApiConnectors;
+import io.mirach.server.admin.http.ErrorAnswers;
+import io.mirach.server.admin.http.Exchange;
 import io.mirach.server.admin.http.LeaderForwarding;
+import io.mirach.server.admin.http.Places;
 import io.mirach.server.telemetry.NodeMetrics;
 import io.mirach.tls.Authenticator;
+import jakarta.servlet.DispatcherType;
 import java.io.IOException;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Serves the admin API over HTTP. Answers what only this node can, and passes the rest on to the
- * meta leader unless this node leads. Requests may block their thread, for as long as a leader that
- * hangs has them wait: so there are threads left for health and metrics, whatever the others do.
+ * meta leader unless this node leads. Requests may block their thread; {@link Places} keeps threads
+ * for other callers.
  */
 public final class AdminServer implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(AdminServer.class);
-
-    private static final int MAX_THREADS = 160;
-    // Of these; the others are there for what never waits.
-    private static final int MAX_WAITING = 128;
-    private static final Set<String> NEVER_WAIT =
-            Set.of(ApiCallers.HEALTH, "/metrics", Routes.NODE, Routes.CLUSTER);
-    private static final String COUNTED = "mirach.counted";
     private static final int MIN_THREADS = 2;
     private static final int IDLE_MS = 30_000;
-    private static final int MAX_REQUEST_BYTES = 1 << 20;
 
     /** A node's place in a cluster, once it has one. */
     public record Membership(ClusterAdmin admin, LeaderForwarding forwarding) {}
@@ -71,7 +60,7 @@ public final class AdminServer implements AutoCloseable {
     private final Listening listening;
     private final ApiCallers callers;
     private final WebPageGuard guard;
-    private final Semaphore free = new Semaphore(MAX_WAITING);
+    private final Places places = new Places();
     private final Javalin javalin;
 
     private AdminServer(
@@ -82,7 +71,7 @@ public final class AdminServer implements AutoCloseable {
             Supplier<Optional<Membership>> membership,
             NodeMetrics metrics) {
         this.listening = listening;
-        this.callers = new ApiCallers(listening.authenticator(), node.view().name());
+        this.callers = new ApiCallers(listening.authenticator(), node.view().name(), places);
         this.guard = guard;
         this.node = node;
         this.formation = formation;
@@ -139,11 +128,11 @@ public final class AdminServer implements AutoCloseable {
     private void configure(JavalinConfig config) {
         config.startup.showJavalinBanner = false;
         config.startup.showOldJavalinVersionWarning = false;
-        config.http.maxRequestSize = MAX_REQUEST_BYTES;
         config.http.prefer405over404 = true;
-        QueuedThreadPool threads = new QueuedThreadPool(MAX_THREADS, MIN_THREADS, IDLE_MS);
+        QueuedThreadPool threads = new QueuedThreadPool(places.threads(), MIN_THREADS, IDLE_MS);
         threads.setName("mirach-http");
         threads.setDaemon(true);
+        threads.setMaxEvictCount(places.threads());
         config.jetty.threadPool = threads;
         config.jetty.addConnector(
                 (server, http) ->
@@ -158,10 +147,13 @@ public final class AdminServer implements AutoCloseable {
                                                 ApiConnectors.socket(server, http, file)));
         config.routes.before(this::refuseWebPages);
         config.routes.before(callers::identify);
-        config.routes.before(this::admit);
-        config.routes.after(this::leave);
-        routes(config);
-        errors(config);
+        config.jetty.modifyServletContextHandler(
+                servlets ->
+                        servlets.addFilter(
+                                Exchange.filter(places), "/*", EnumSet.of(DispatcherType.REQUEST)));
+        ApiRoutes routes = new ApiRoutes(config, node, membership, callers);
+        add(routes);
+        ErrorAnswers.install(config, routes.table());
     }
 
     private void refuseWebPages(Context request) {
@@ -174,29 +166,7 @@ public final class AdminServer implements AutoCloseable {
         }
     }
 
-    private void admit(Context request) {
-        if (NEVER_WAIT.contains(request.path())) {
-            return;
-        }
-        if (!free.tryAcquire()) {
-            throw new MirachException(
-                            ErrorCode.BACK_PRESSURED,
-                            MAX_WAITING + " requests are under way at this node already")
-                    .withRemedy("repeat the command; see 'mirach status' for what they wait for");
-        }
-        request.attribute(COUNTED, true);
-    }
-
-    /** Also after a request that failed, and one that was not admitted. */
-    private void leave(Context request) {
-        if (request.attribute(COUNTED) != null) {
-            request.attribute(COUNTED, null);
-            free.release();
-        }
-    }
-
-    private void routes(JavalinConfig config) {
-        ApiRoutes routes = new ApiRoutes(config, node, membership, callers);
+    private void add(ApiRoutes routes) {
         routes.here(
                 HandlerType.GET,
                 ApiCallers.HEALTH,
@@ -249,44 +219,6 @@ public final class AdminServer implements AutoCloseable {
                                         0,
                                         List.of(),
                                         List.of()));
-    }
-
-    private void errors(JavalinConfig config) {
-        config.routes.exception(
-                HttpResponseException.class,
-                (e, request) -> {
-                    ApiCallers.skipBody(request);
-                    request.status(e.getStatus());
-                    answer(
-                            request,
-                            new ErrorView(
-                                    ErrorCode.INVALID_ARGUMENT.name(),
-                                    request.method() + " " + request.path() + ": " + e.getMessage(),
-                                    "see the routes in the documentation of the admin API"));
-                });
-        config.routes.exception(
-                Exception.class,
-                (e, request) -> {
-                    ApiCallers.skipBody(request);
-                    MirachException failure;
-                    if (e instanceof MirachException known) {
-                        failure = known;
-                    } else if (e instanceof InterruptedException) {
-                        failure =
-                                new MirachException(
-                                        ErrorCode.SHUTTING_DOWN, "this node is stopping");
-                    } else {
-                        LOG.error("{} {} failed", request.method(), request.path(), e);
-                        failure =
-                                new MirachException(
-                                        ErrorCode.INTERNAL, "internal error; see this node's log");
-                    }
-                    if (failure.code() == ErrorCode.UNAUTHENTICATED) {
-                        request.header("WWW-Authenticate", "Bearer").header("Connection", "close");
-                    }
-                    request.status(ErrorView.httpStatusOf(failure.code()));
-                    answer(request, ErrorView.of(failure));
-                });
     }
 
     @Override

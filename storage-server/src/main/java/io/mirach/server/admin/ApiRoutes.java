@@ -10,7 +10,9 @@ import io.mirach.model.trust.Permission;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.admin.http.ApiCallers;
+import io.mirach.server.admin.http.Exchange;
 import io.mirach.server.admin.http.HttpMessages;
+import io.mirach.server.admin.http.IfMatch;
 import io.mirach.server.admin.http.LeaderForwarding;
 import io.mirach.server.admin.http.Parameter;
 import io.mirach.server.admin.http.Query;
@@ -65,15 +67,21 @@ final class ApiRoutes {
                 request -> {
                     require(request, route.permission());
                     Query query = Query.read(request, route);
+                    Exchange.current().admit(request, route);
                     if (route.destroys()) {
                         query.requireUnderstood();
                     }
                     if (route.method().equals(HandlerType.DELETE)) {
-                        HttpMessages.requireNoBody(request);
+                        HttpMessages.requireNoBody();
                     }
                     handler.handle(request);
+                    IfMatch.finishRead(request);
                 };
         config.routes.addHttpHandler(route.method(), route.path(), checked);
+        if (route.method().equals(HandlerType.GET)) {
+            // Jetty leaves the body out.
+            config.routes.addHttpHandler(HandlerType.HEAD, route.path(), checked);
+        }
     }
 
     /** What every node answers by itself. */

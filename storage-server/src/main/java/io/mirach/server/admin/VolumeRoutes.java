@@ -18,6 +18,7 @@ import io.mirach.model.Project;
 import io.mirach.model.trust.Permission;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.server.admin.http.Exchange;
 import io.mirach.server.admin.http.IdempotencyKey;
 import io.mirach.server.admin.http.Paging;
 import io.mirach.server.admin.http.Parameter;
@@ -145,11 +146,11 @@ final class VolumeRoutes {
         routes.order(
                 Routes.VOLUME_DETACH,
                 Permission.CHANGE_VOLUMES,
-                (admin, request) ->
-                        admin.accessAdmin()
-                                .detach(
-                                        NamedVolume.of(request),
-                                        body(request, DetachRequest.class)));
+                (admin, request) -> {
+                    Exchange.endWithCaller();
+                    admin.accessAdmin()
+                            .detach(NamedVolume.of(request), body(request, DetachRequest.class));
+                });
     }
 
     private static void projects(ApiRoutes routes) {

@@ -175,7 +175,7 @@ public final class ClusterMap {
 
     /**
      * Completes with the first map that {@code holds} is true of; fails with TIMEOUT, and with
-     * BACK_PRESSURED when too many wait.
+     * BACK_PRESSURED when too many wait. Cancelling it ends the wait.
      *
      * @param holds quick and pure
      */
@@ -197,7 +197,13 @@ public final class ClusterMap {
             var timer =
                     thread.schedule(
                             () -> timeOut(future, timeoutMs), timeoutMs, TimeUnit.MILLISECONDS);
-            future.whenComplete((done, failure) -> timer.cancel(false));
+            future.whenComplete(
+                    (done, failure) -> {
+                        timer.cancel(false);
+                        if (future.isCancelled()) {
+                            forget(future);
+                        }
+                    });
         } catch (RejectedExecutionException closing) {
             forget(future);
             future.completeExceptionally(

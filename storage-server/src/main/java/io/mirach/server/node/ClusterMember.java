@@ -16,6 +16,7 @@ import io.mirach.server.admin.AdminServer;
 import io.mirach.server.admin.ClusterAdmin;
 import io.mirach.server.admin.http.LeaderForwarding;
 import io.mirach.server.cluster.ClusterMap;
+import io.mirach.server.cluster.HeartbeatReply;
 import io.mirach.server.cluster.MapFollowing;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.metadata.LevelCommand;
@@ -112,6 +113,7 @@ public final class ClusterMember implements AutoCloseable {
                 new LeaderForwarding(
                         config.name(),
                         heartbeats::leaderHttpAddress,
+                        () -> heartbeats.lastAnswer().map(HeartbeatReply::leaderHttpAddress),
                         identity::level,
                         security.credentials(),
                         threads.forwarding);

@@ -313,4 +313,18 @@ class AdminServerTest {
         assertThat(answer.statusCode()).isEqualTo(403);
         assertThat(answer.body()).contains("FORBIDDEN");
     }
+
+    @Test
+    void methodsAreAnsweredAsHttpPrescribes() throws Exception {
+        assertThat(call("HEAD", "/v1/volumes/db", "").statusCode()).isEqualTo(409);
+        assertThat(call("HEAD", "/v1/node", "").headers().firstValue("Content-Type"))
+                .contains("application/json");
+        assertThat(call("HEAD", "/v1/volumes/db/size", "").statusCode()).isEqualTo(405);
+        for (String method : List.of("PUT", "OPTIONS")) {
+            HttpResponse<String> answer = call(method, "/v1/volumes/db", "");
+            assertThat(answer.statusCode()).isEqualTo(method.equals("PUT") ? 405 : 204);
+            assertThat(answer.headers().firstValue("Allow")).contains("DELETE, GET, HEAD, OPTIONS");
+        }
+        assertRefused("DELETE", "/" + "x".repeat(9000), "", 414, ErrorCode.INVALID_ARGUMENT);
+    }
 }

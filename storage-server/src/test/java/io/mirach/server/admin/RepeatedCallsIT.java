@@ -318,4 +318,25 @@ class RepeatedCallsIT {
         disk.detach().join();
         assertThat(gone.join().statusCode()).isEqualTo(204);
     }
+
+    @Test
+    void everyNodeJudgesMethodsAndConditionsAlike() {
+        String tag = create("judged");
+        atEveryNode(200, "HEAD volumes/judged");
+        atEveryNode(404, "HEAD volumes/nobody");
+        atEveryNode(200, "GET volumes/judged", IfMatch.HEADER, "\"a,b\", " + tag);
+        atEveryNode(304, "GET volumes/judged", IfMatch.NONE_HEADER, "\"x\", W/" + tag);
+        atEveryNode(200, "GET volumes/judged", IfMatch.NONE_HEADER, "\"x\"");
+        atEveryNode(412, "DELETE volumes/judged", IfMatch.HEADER, "W/" + tag);
+        atEveryNode(412, "DELETE volumes/judged", IfMatch.NONE_HEADER, "*");
+        atEveryNode(412, "POST volumes/judged/settings {}", IfMatch.NONE_HEADER, tag);
+        atEveryNode(400, "POST volumes/judged/size?dry=1 {'sizeBytes': 1048576, 'shrink': true}");
+        call(200, "POST volumes/judged/snapshots {'name': 's'}", IfMatch.NONE_HEADER, "*");
+        call(204, "DELETE volumes/judged?now=True&with-snapshots=1");
+        call(404, "DELETE trash/judged");
+    }
+
+    private static void atEveryNode(int status, String line, String... headers) {
+        cluster.httpAddresses().forEach(next -> call(status, line, headers));
+    }
 }

@@ -10,6 +10,7 @@ import io.mirach.model.trust.Sha256;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.Shares;
 import io.mirach.tls.Authenticator;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.Token;
@@ -18,12 +19,9 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.Optional;
-import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Says who sent a request to the HTTP API, and refuses those who lack a permission. Thread-safe.
@@ -35,20 +33,21 @@ public final class ApiCallers {
     /** By which a node that passes a request on names its caller. Only nodes are believed. */
     static final String HEADER = "Mirach-Caller";
 
-    private static final Logger LOG = LoggerFactory.getLogger(ApiCallers.class);
-    private static final int MAX_SKIPPED_BYTES = 64 << 10;
+    /** The same where nodes have no keys: the caller's address, for its shares alone. */
+    static final String ADDRESS_HEADER = "Mirach-Forwarded-For";
+
     private static final String ATTRIBUTE = "mirach.caller";
+    private static final String PASSED_ON = "mirach.passed-on";
     private static final String CERTIFICATES = "jakarta.servlet.request.X509Certificate";
     private static final Pattern BEARER = Pattern.compile("(?i)Bearer +(.*)");
     private static final Duration LAG = Duration.ofSeconds(2);
-    // Strangers can make requests wait, for the trust or for their bodies.
-    private static final int MAX_STRANGERS = 16;
 
     private final Authenticator authenticator;
     private final String node;
-    private final Semaphore strangers = new Semaphore(MAX_STRANGERS);
+    private final Places places;
 
-    public ApiCallers(Authenticator authenticator, String node) {
+    public ApiCallers(Authenticator authenticator, String node, Places places) {
+        this.places = places;
         this.authenticator = authenticator;
         this.node = node;
     }
@@ -58,19 +57,22 @@ public final class ApiCallers {
         return request.attribute(ATTRIBUTE);
     }
 
-    /**
-     * Before a refusal. A caller who is still sending would else find the connection closed, and
-     * not learn why. Nobody waits for a stranger.
-     */
-    public static void skipBody(Context request) {
-        Caller caller = of(request);
-        if (caller != null && caller.role() != Role.STRANGER) {
-            try {
-                request.req().getInputStream().readNBytes(MAX_SKIPPED_BYTES);
-            } catch (IOException gone) {
-                LOG.debug("the caller of {} has gone", request.path(), gone);
-            }
-        }
+    /** Whether the caller has been identified, and is no stranger. */
+    static boolean isKnown(Context request) {
+        Caller caller = request.attribute(ATTRIBUTE);
+        return caller != null && caller.role() != Role.STRANGER;
+    }
+
+    /** Whether the connection is another node's, and so serves many callers. */
+    static boolean isPassedOn(Context request) {
+        return request.attribute(PASSED_ON) != null;
+    }
+
+    static Shares.Party partyOf(Context request) {
+        String address = request.header(ADDRESS_HEADER);
+        return address != null && of(request).role() == Role.ANYONE
+                ? Shares.Party.at(address)
+                : Shares.Party.of(of(request));
     }
 
     /** As the audit log names it. */
@@ -96,6 +98,7 @@ public final class ApiCallers {
         }
         if (caller.role() == Role.NODE && request.header(HEADER) != null) {
             caller = passedOn(request);
+            request.attribute(PASSED_ON, true);
         }
         request.attribute(ATTRIBUTE, caller);
         if (request.path().equals(HEALTH)) {
@@ -173,27 +176,17 @@ public final class ApiCallers {
         if (current || !caller.digest().isEmpty() || authenticator.keyring().folder().isEmpty()) {
             return caller;
         }
-        if (!amongStrangers(() -> authenticator.keyring().reaches(version, LAG).join())) {
+        Shares.Held place = places.unknownCredentials.take(Shares.Party.of(caller), 1);
+        boolean reached;
+        try (place) {
+            reached = authenticator.keyring().reaches(version, LAG).join();
+        }
+        if (!reached) {
             throw new MirachException(
                     ErrorCode.NOT_READY,
                     "this node does not know this credential: it lags, or belongs to another cluster");
         }
         return judge.get();
-    }
-
-    /**
-     * Does what a stranger can make slow; few at a time, so that threads are left for the others.
-     */
-    public <T> T amongStrangers(Supplier<T> work) {
-        if (!strangers.tryAcquire()) {
-            throw new MirachException(
-                    ErrorCode.BACK_PRESSURED, "too many callers without a credential at once");
-        }
-        try {
-            return work.get();
-        } finally {
-            strangers.release();
-        }
     }
 
     public void require(Context request, Permission permission) {

@@ -2,10 +2,8 @@ package io.mirach.server.admin.http;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.JsonMappingException;
-import com.fasterxml.jackson.databind.ObjectReader;
 import io.javalin.http.Context;
+import io.javalin.http.HandlerType;
 import io.mirach.model.VolumeName;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
@@ -19,10 +17,13 @@ import org.slf4j.LoggerFactory;
 /** What the admin API's requests have, checked, and its answers. */
 public final class HttpMessages {
     private static final Logger LOG = LoggerFactory.getLogger(HttpMessages.class);
-    private static final ObjectReader READER =
-            Json.mapper().reader().with(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
 
     private HttpMessages() {}
+
+    static boolean isRead(Context request) {
+        return request.method().equals(HandlerType.GET)
+                || request.method().equals(HandlerType.HEAD);
+    }
 
     /** The path's name of a volume, or of a project. */
     public static String volumeName(Context request) {
@@ -60,8 +61,8 @@ public final class HttpMessages {
     }
 
     /** What a deletion is about stands in its path and query; a body would be passed over. */
-    public static void requireNoBody(Context request) {
-        if (!new String(request.bodyAsBytes(), StandardCharsets.UTF_8)
+    public static void requireNoBody() {
+        if (!new String(Exchange.current().body(), StandardCharsets.UTF_8)
                 .strip()
                 .matches("|null|\"\"|\\{\\s*}")) {
             throw new MirachException(
@@ -71,29 +72,7 @@ public final class HttpMessages {
     }
 
     public static <T> T body(Context request, Class<T> type) {
-        byte[] bytes = request.bodyAsBytes();
-        try {
-            T read = READER.forType(type).readValue(bytes);
-            if (bytes.length > 0 && read != null) {
-                return read;
-            }
-            throw new MirachException(
-                    ErrorCode.INVALID_ARGUMENT,
-                    "the request's body must be a " + type.getSimpleName() + " in JSON");
-        } catch (JsonMappingException e) {
-            e.clearLocation();
-            Throwable cause = e.getCause() instanceof IllegalArgumentException why ? why : e;
-            String detail =
-                    cause instanceof JsonProcessingException json
-                            ? json.getOriginalMessage()
-                            : cause.getMessage();
-            throw new MirachException(ErrorCode.INVALID_ARGUMENT, detail, e);
-        } catch (JsonProcessingException e) {
-            throw new MirachException(
-                    ErrorCode.INVALID_ARGUMENT, "not JSON: " + e.getOriginalMessage(), e);
-        } catch (IOException e) {
-            throw new MirachException(ErrorCode.INVALID_ARGUMENT, "unreadable body: " + e, e);
-        }
+        return RequestBody.read(Exchange.current().body(), type);
     }
 
     public static void answer(Context request, Object view) {

@@ -1,6 +1,8 @@
 package io.mirach.server.admin.http;
 
 import io.javalin.http.Context;
+import io.javalin.http.HandlerType;
+import io.javalin.http.HttpStatus;
 import io.mirach.admin.SnapshotView;
 import io.mirach.admin.VolumeView;
 import io.mirach.protocol.ErrorCode;
@@ -10,6 +12,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.LongPredicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -18,31 +21,103 @@ import java.util.regex.Pattern;
  * its id. Commands name ids, so what was checked is what is changed.
  *
  * @param ids of which one must be meant; empty if any may be
+ * @param excluded by If-None-Match
  */
-public record IfMatch(Set<Long> ids) {
+public record IfMatch(Set<Long> ids, LongPredicate excluded) {
     public static final String HEADER = "If-Match";
+    public static final String NONE_HEADER = "If-None-Match";
     public static final IfMatch ANY = new IfMatch(Set.of());
 
-    // A shell often eats the quotes.
-    private static final Pattern TAG = Pattern.compile("(\"?)(\\d{1,18})\\1");
+    // One element of a list of tags. A shell often eats the quotes.
+    private static final Pattern TAG =
+            Pattern.compile("\\G[\\s,]*+(?:(W/)?\"([^\"]*)\"|(\\d{1,18}))\\s*(?:,[\\s,]*|$)");
+    // Stands for a tag that is well-formed and matches nothing.
+    private static final long NO_ID = -1;
+    private static final Pattern ONE_VOLUME = Pattern.compile("/v1/(volumes|trash)/[^/].*");
+    private static final Pattern CREATION =
+            Pattern.compile("/v1/volumes/[^/]+/(snapshots|clones|export)/?");
+
+    public IfMatch(Set<Long> ids) {
+        this(ids, id -> false);
+    }
 
     public static IfMatch of(Context request) {
-        List<String> lines = Collections.list(request.req().getHeaders(HEADER));
-        String tags = String.join(",", lines);
-        if (lines.isEmpty() || tags.equals("*")) {
-            return ANY;
-        }
+        Set<Long> ids =
+                header(request, HEADER)
+                        .filter(tags -> !tags.equals("*"))
+                        .map(tags -> ids(tags, false).orElseThrow(() -> malformed(HEADER, tags)))
+                        .orElse(Set.of());
+        return exclusion(request)
+                .map(
+                        tags ->
+                                new IfMatch(
+                                        ids,
+                                        weakly(tags)
+                                                .orElseThrow(() -> malformed(NONE_HEADER, tags))))
+                .orElseGet(() -> new IfMatch(ids));
+    }
+
+    /** All of its lines as one. */
+    static Optional<String> header(Context request, String name) {
+        List<String> lines = Collections.list(request.req().getHeaders(name));
+        return lines.isEmpty() ? Optional.empty() : Optional.of(String.join(",", lines));
+    }
+
+    static boolean namesVolume(Context request) {
+        return ONE_VOLUME.matcher(request.path()).matches();
+    }
+
+    /**
+     * The If-None-Match of a change, unless it holds anyway: what is yet to be created has no tag.
+     */
+    static Optional<String> exclusion(Context request) {
+        boolean heeded =
+                request.method().equals(HandlerType.DELETE)
+                        || (!HttpMessages.isRead(request)
+                                && namesVolume(request)
+                                && !CREATION.matcher(request.path()).matches());
+        return header(request, NONE_HEADER).filter(tags -> heeded);
+    }
+
+    /** Empty if it is no list of tags. */
+    private static Optional<Set<Long>> ids(String tags, boolean weakCounts) {
         Set<Long> ids = new HashSet<>();
-        for (String text : tags.split(",", -1)) {
-            Matcher tag = TAG.matcher(text.strip());
-            if (!tag.matches()) {
-                throw new MirachException(
-                        ErrorCode.INVALID_ARGUMENT,
-                        HEADER + ": '" + text + "' is no id of a volume or snapshot");
-            }
-            ids.add(Long.valueOf(tag.group(2)));
+        int end = -1;
+        for (Matcher tag = TAG.matcher(tags); tag.find(); end = tag.end()) {
+            String text = tag.group(2) == null ? tag.group(3) : tag.group(2);
+            boolean counts = (weakCounts || tag.group(1) == null) && text.matches("\\d{1,18}");
+            ids.add(counts ? Long.parseLong(text) : NO_ID);
         }
-        return new IfMatch(ids);
+        return end == tags.length() ? Optional.of(ids) : Optional.empty();
+    }
+
+    private static Optional<LongPredicate> weakly(String tags) {
+        return tags.equals("*")
+                ? Optional.of(id -> true)
+                : ids(tags, true).map(ids -> ids::contains);
+    }
+
+    private static MirachException malformed(String header, String tags) {
+        return new MirachException(
+                ErrorCode.INVALID_ARGUMENT,
+                header + ": '" + tags + "' is no id of a volume or snapshot");
+    }
+
+    /** Turns the answer to a read into 304 if If-None-Match names its tag. */
+    public static void finishRead(Context request) {
+        String tag = request.res().getHeader("ETag");
+        if (tag == null || !HttpMessages.isRead(request)) {
+            return;
+        }
+        // A volume keeps its tag when it changes, so no cache may go by it.
+        request.header("Cache-Control", "no-store");
+        long id = Long.parseLong(tag.replace("\"", ""));
+        if (header(request, NONE_HEADER)
+                .flatMap(IfMatch::weakly)
+                .filter(named -> named.test(id))
+                .isPresent()) {
+            request.status(HttpStatus.NOT_MODIFIED);
+        }
     }
 
     /** The entity tag of an answer, if it has one. */
@@ -57,6 +132,11 @@ public record IfMatch(Set<Long> ids) {
 
     /** Fails with PRECONDITION_FAILED unless the id is meant. */
     public void require(String what, long id) {
+        if (excluded.test(id)) {
+            throw new MirachException(
+                    ErrorCode.PRECONDITION_FAILED,
+                    what + " has the id " + id + ", which " + NONE_HEADER + " excludes");
+        }
         if (!ids.isEmpty() && !ids.contains(id)) {
             throw new MirachException(
                             ErrorCode.PRECONDITION_FAILED,

@@ -1,21 +1,19 @@
 package io.mirach.server.admin.http;
 
 import io.javalin.http.Context;
+import io.mirach.model.ClusterLevel;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.cluster.MetaGroup;
 import java.util.List;
 import java.util.function.IntSupplier;
-import java.util.regex.Pattern;
 
 /**
  * Headers and parameters of later levels. A leader of level 0 would ignore them, and delete the
  * wrong volume, say. So they are refused below that level, and never passed on.
  */
 public final class RequestLevel {
-    static final List<String> HEADERS = List.of(IfMatch.HEADER, IdempotencyKey.HEADER);
-
-    private static final Pattern ONE_VOLUME = Pattern.compile("/v1/(volumes|trash)/[^/].*");
+    private static final List<String> HEADERS = List.of(IfMatch.HEADER, IdempotencyKey.HEADER);
 
     private RequestLevel() {}
 
@@ -24,11 +22,15 @@ public final class RequestLevel {
      * it matters.
      */
     public static void require(Context request, IntSupplier level) {
-        if (request.header(IfMatch.HEADER) != null
-                && !ONE_VOLUME.matcher(request.path()).matches()) {
+        boolean excludes = IfMatch.exclusion(request).isPresent();
+        if ((excludes || request.header(IfMatch.HEADER) != null) && !IfMatch.namesVolume(request)) {
             throw new MirachException(
                     ErrorCode.INVALID_ARGUMENT,
-                    IfMatch.HEADER + " is for paths that name a volume or snapshot");
+                    (excludes ? IfMatch.NONE_HEADER : IfMatch.HEADER)
+                            + " is for paths that name a volume or snapshot");
+        }
+        if (excludes) {
+            require(level, ClusterLevel.CHECKS_AT_APPLY, IfMatch.NONE_HEADER);
         }
         for (String header : HEADERS) {
             if (request.header(header) != null) {

@@ -12,6 +12,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
+import io.mirach.server.admin.http.Exchange;
 import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.cluster.ClusterMap;
 import io.mirach.server.cluster.MetaGroup;
@@ -35,7 +36,6 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -299,19 +299,26 @@ public final class MetaLeader {
                 .orThrow();
     }
 
-    /** The first map of which it holds, or the newest one after a while. */
+    /**
+     * The first map of which it holds, or the newest one after a while. For an order's result: the
+     * wait ends if the caller hangs up.
+     */
     public ClusterImage settled(Predicate<ClusterImage> holds) {
+        Exchange.endWithCaller();
         return settled(holds, SETTLE_TIMEOUT_MS);
     }
 
     public ClusterImage settled(Predicate<ClusterImage> holds, long timeoutMs) {
+        CompletableFuture<ClusterImage> awaited = map.await(holds, timeoutMs);
         try {
-            return filter.of(join(map.await(holds, timeoutMs), CHANGE_TIMEOUT_MS), meta.state());
+            return filter.of(join(awaited, CHANGE_TIMEOUT_MS), meta.state());
         } catch (MirachException e) {
             if (e.code() == ErrorCode.TIMEOUT) {
                 return image();
             }
             throw e;
+        } finally {
+            awaited.cancel(false);
         }
     }
 
@@ -335,7 +342,7 @@ public final class MetaLeader {
 
     public static <T> T join(CompletableFuture<T> future, long timeoutMs) {
         try {
-            return future.get(timeoutMs, TimeUnit.MILLISECONDS);
+            return Exchange.await(future, timeoutMs);
         } catch (TimeoutException e) {
             throw new MirachException(
                     ErrorCode.UNKNOWN_OUTCOME,

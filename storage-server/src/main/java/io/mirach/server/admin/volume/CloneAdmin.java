@@ -15,6 +15,7 @@ import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.data.BlockStatusReply;
+import io.mirach.server.admin.http.Exchange;
 import io.mirach.server.admin.http.IdempotencyKey;
 import io.mirach.server.admin.http.IfMatch;
 import io.mirach.server.admin.leader.MetaLeader;
@@ -155,6 +156,7 @@ public final class CloneAdmin {
     /** Below level 4. If the leader dies between the steps, the snapshot stays. */
     private long createInTwoSteps(
             Volume parent, CloneRequest request, Function<MetaCommand, MetaReply> log) {
+        Exchange.outlastCaller();
         SnapshotName name =
                 new SnapshotName(
                         parent.name(),
