@@ -68,6 +68,7 @@ final class ApiRoutes {
                     require(request, route.permission());
                     Query query = Query.read(request, route);
                     Exchange.current().admit(request, route);
+                    HttpMessages.requireSafeMethodToRead(request);
                     if (route.destroys()) {
                         query.requireUnderstood();
                     }

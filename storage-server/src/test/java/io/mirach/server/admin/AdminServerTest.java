@@ -327,4 +327,17 @@ class AdminServerTest {
         }
         assertRefused("DELETE", "/" + "x".repeat(9000), "", 414, ErrorCode.INVALID_ARGUMENT);
     }
+
+    @Test
+    void noHeaderMakesADeletionOfAGet() throws Exception {
+        HttpRequest get =
+                HttpRequest.newBuilder(URI.create(base + "/v1/trash"))
+                        .header("X-HTTP-Method-Override", "DELETE")
+                        .build();
+        assertThat(
+                        HttpClient.newHttpClient()
+                                .send(get, HttpResponse.BodyHandlers.ofString())
+                                .body())
+                .contains("GET never changes anything");
+    }
 }

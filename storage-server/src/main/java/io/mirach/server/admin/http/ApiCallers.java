@@ -37,7 +37,6 @@ public final class ApiCallers {
     static final String ADDRESS_HEADER = "Mirach-Forwarded-For";
 
     private static final String ATTRIBUTE = "mirach.caller";
-    private static final String PASSED_ON = "mirach.passed-on";
     private static final String CERTIFICATES = "jakarta.servlet.request.X509Certificate";
     private static final Pattern BEARER = Pattern.compile("(?i)Bearer +(.*)");
     private static final Duration LAG = Duration.ofSeconds(2);
@@ -63,11 +62,6 @@ public final class ApiCallers {
         return caller != null && caller.role() != Role.STRANGER;
     }
 
-    /** Whether the connection is another node's, and so serves many callers. */
-    static boolean isPassedOn(Context request) {
-        return request.attribute(PASSED_ON) != null;
-    }
-
     static Shares.Party partyOf(Context request) {
         String address = request.header(ADDRESS_HEADER);
         return address != null && of(request).role() == Role.ANYONE
@@ -77,7 +71,7 @@ public final class ApiCallers {
 
     /** As the audit log names it. */
     public static String action(Context request) {
-        return request.req().getMethod()
+        return request.method().name()
                 + " "
                 + request.path()
                 + (request.queryString() == null ? "" : "?" + request.queryString());
@@ -96,9 +90,12 @@ public final class ApiCallers {
         if (caller.role() != Role.STRANGER) {
             authenticator.strangers().known(connection);
         }
+        // A node's connections serve many callers.
+        if (caller.role() != Role.STRANGER && caller.role() != Role.NODE) {
+            places.count(Exchange.current().connection(), Shares.Party.of(caller));
+        }
         if (caller.role() == Role.NODE && request.header(HEADER) != null) {
             caller = passedOn(request);
-            request.attribute(PASSED_ON, true);
         }
         request.attribute(ATTRIBUTE, caller);
         if (request.path().equals(HEALTH)) {

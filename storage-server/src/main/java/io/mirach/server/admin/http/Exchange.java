@@ -88,9 +88,6 @@ public final class Exchange {
         }
         party = ApiCallers.partyOf(routed);
         Shares kind = kindOf(routed, route);
-        if (kind != places.strangers && !ApiCallers.isPassedOn(routed)) {
-            places.count(connection(), party);
-        }
         place = Optional.of(kind.take(party, 1));
         mayMove = kind == places.reads || kind == places.changes;
         endsWithCaller = kind == places.reads || kind == places.waits;
@@ -226,7 +223,7 @@ public final class Exchange {
         connection().getEndPoint().close();
     }
 
-    private Connection connection() {
+    Connection connection() {
         return ServletContextRequest.getServletContextRequest(request)
                 .getConnectionMetaData()
                 .getConnection();

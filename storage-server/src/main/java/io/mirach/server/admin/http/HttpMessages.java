@@ -10,6 +10,7 @@ import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -58,6 +59,17 @@ public final class HttpMessages {
         }
         throw new MirachException(
                 ErrorCode.INVALID_ARGUMENT, name + ": not a number: '" + text + "'");
+    }
+
+    /**
+     * The router heeds X-HTTP-Method-Override, but proxies and browsers take a GET for harmless.
+     */
+    public static void requireSafeMethodToRead(Context request) {
+        String sent = request.req().getMethod();
+        if (!isRead(request) && List.of("GET", "HEAD", "OPTIONS", "TRACE").contains(sent)) {
+            throw new MirachException(ErrorCode.INVALID_ARGUMENT, sent + " never changes anything")
+                    .withRemedy("send X-HTTP-Method-Override with POST");
+        }
     }
 
     /** What a deletion is about stands in its path and query; a body would be passed over. */
