@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicReference;
  * makes that thread go round once more. So it neither locks nor nests.
  */
 final class PartRun {
-    /** Cuts the first part off a range. */
+    /** Cuts the first part off a range; it may skip bytes before it. */
     interface Cutter {
         Part firstPart(long offsetBytes, long endBytes);
     }

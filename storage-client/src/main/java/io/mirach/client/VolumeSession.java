@@ -23,6 +23,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Block I/O under one {@link VolumeLife}. A request is cut into parts, which are sent as the
@@ -32,14 +33,13 @@ import java.util.function.Function;
  */
 class VolumeSession implements VolumeIo {
     private static final int MAX_REQUEST_BYTES = 32 << 20;
-    // What a part that carries no payload takes of the budget.
-    private static final long BARE_PART_BYTES = 512;
 
     private final VolumeLife life;
     private final ExtentMapper mapper;
     private final WriteParts writes;
     private final ReadParts reads;
     private final AllocationQuery allocations;
+    private final Zeroing zeroing;
     private final ByteBufAllocator allocator;
     private final EventExecutor timer;
     private final Duration requestTimeout;
@@ -75,6 +75,7 @@ class VolumeSession implements VolumeIo {
         this.requestTimeout = config.requestTimeout();
         this.abandoned = new AbandonedWrites(abandonedBytes);
         this.budget = new ByteBudget(config.maxBytesInFlight());
+        this.zeroing = new Zeroing(mapper, writes, allocations, budget);
         this.maxBytesQueued = config.maxBytesQueued();
         this.maxRequests = config.maxRequests();
         this.throttle = new IoThrottle(this::runLater, System::nanoTime);
@@ -239,7 +240,7 @@ class VolumeSession implements VolumeIo {
                             ByteBuf bytes = data.retainedSlice(from, part.lengthBytes());
                             return writes.write(part, bytes, false);
                         });
-        return change(operation, offsetBytes, endBytes, lengthBytes, run, data::release);
+        return change(operation, offsetBytes, endBytes, lengthBytes, run::start, data::release);
     }
 
     @Override
@@ -264,7 +265,7 @@ class VolumeSession implements VolumeIo {
                         (part, index) ->
                                 writes.write(part, ZeroBytes.of(part.lengthBytes()), true));
         long chargedBytes = Math.min(lengthBytes, MAX_REQUEST_BYTES);
-        return change(operation, offsetBytes, endBytes, chargedBytes, run, () -> {});
+        return change(operation, offsetBytes, endBytes, chargedBytes, run::start, () -> {});
     }
 
     @Override
@@ -285,15 +286,13 @@ class VolumeSession implements VolumeIo {
 
     private CompletableFuture<Void> zero(
             Operation<Void> operation, long offsetBytes, long endBytes) {
-        PartRun run =
-                new PartRun(
-                        offsetBytes,
-                        endBytes,
-                        mapper::firstExtentPart,
-                        part -> BARE_PART_BYTES,
-                        budget,
-                        (part, index) -> writes.zero(part));
-        return change(operation, offsetBytes, endBytes, 0, run, () -> {});
+        return change(
+                operation,
+                offsetBytes,
+                endBytes,
+                0,
+                () -> zeroing.run(offsetBytes, endBytes),
+                () -> {});
     }
 
     /**
@@ -306,7 +305,7 @@ class VolumeSession implements VolumeIo {
             long offsetBytes,
             long endBytes,
             long chargedBytes,
-            PartRun run,
+            Supplier<CompletableFuture<Void>> run,
             Runnable cleanUp) {
         throttle.write(
                 chargedBytes, () -> startChange(operation, offsetBytes, endBytes, run, cleanUp));
@@ -317,7 +316,7 @@ class VolumeSession implements VolumeIo {
             Operation<Void> operation,
             long offsetBytes,
             long endBytes,
-            PartRun run,
+            Supplier<CompletableFuture<Void>> run,
             Runnable cleanUp) {
         waits.changed(System.nanoTime() - operation.begunNanos);
         CompletableFuture<Void> settled = new CompletableFuture<>();
@@ -327,10 +326,10 @@ class VolumeSession implements VolumeIo {
                 () -> abandoned.add(offsetBytes, endBytes, operation.queuedBytes, settled));
         CompletableFuture<Void> ended =
                 abandoned.isEmpty()
-                        ? run.start()
+                        ? run.get()
                         : abandoned
                                 .clear(offsetBytes, endBytes)
-                                .thenCompose(nothingInTheWay -> run.start());
+                                .thenCompose(nothingInTheWay -> run.get());
         ended.whenComplete(
                 (ok, failure) -> {
                     cleanUp.run();

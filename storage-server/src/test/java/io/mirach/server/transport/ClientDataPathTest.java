@@ -202,7 +202,12 @@ class ClientDataPathTest {
     }
 
     @Test
-    void zeroesOverMoreThanTwoGibibytesAreOneSmallRequestPerExtent() {
+    void zeroesOverMoreThanTwoGibibytesAreOneSmallRequestPerExtentWithData() {
+        long length = (2L << 30) + 4096;
+        int written = 0;
+        for (long at = 0; at < length; at += 16 << 20, written++) {
+            volume.write(at, random(new Random(1), 8)).join();
+        }
         AtomicInteger inFlight = new AtomicInteger();
         AtomicInteger most = new AtomicInteger();
         cluster.fault =
@@ -228,10 +233,28 @@ class ClientDataPathTest {
                                     TimeUnit.MILLISECONDS);
                     return late;
                 };
-        long length = (2L << 30) + 4096;
         volume.writeZeroes(0, length, false).join();
-        assertThat(cluster.blocks.effects()).isEqualTo((int) (length / EXTENT_BYTES) + 1);
+        assertThat(cluster.blocks.effects()).isEqualTo(2 * written);
+        assertThat(cluster.blocks.blockCount()).isZero();
         assertThat(most.get()).isBetween(2, 66);
+    }
+
+    @Test
+    void longZeroesReachMoreRunsThanOneAnswerHasAndSpareTheirEdges() {
+        byte[] everyOtherBlock = new byte[20 << 20];
+        for (int at = 0; at < everyOtherBlock.length; at += 2 * 4096) {
+            Arrays.fill(everyOtherBlock, at, at + 2, (byte) 1);
+        }
+        long last = 4L << 30;
+        for (long at : new long[] {0, 1L << 30}) {
+            volume.write(at, Unpooled.wrappedBuffer(everyOtherBlock)).join();
+        }
+        volume.write(last, Unpooled.wrappedBuffer(everyOtherBlock, 0, 2)).join();
+        assertThat(cluster.blocks.blockCount()).isEqualTo(everyOtherBlock.length / 4096 + 1);
+        volume.writeZeroes(1, last, false).join();
+        assertThat(cluster.blocks.blockCount()).isEqualTo(2);
+        assertThat(bytesOf(volume.read(0, 2))).containsExactly(1, 0);
+        assertThat(bytesOf(volume.read(last, 2))).containsExactly(0, 1);
     }
 
     @Test
