@@ -93,6 +93,7 @@ public final class ChunkStores implements AutoCloseable {
             handles.put(names.get(i), opened.get(i));
             unreadable.opened(names.get(i), opened.get(i));
         }
+        unreadable.checkTables(db);
         this.failures = new BackgroundFailures(db, dir, unreadable, freeSpace, failureListener);
         this.segments = new SegmentFiles(dir.resolve(SEGMENTS));
         this.reclaimer = new SpaceReclaimer(dir);

@@ -1,5 +1,6 @@
 package io.mirach.server.store.failure;
 
+import java.util.regex.Pattern;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
@@ -9,6 +10,9 @@ import org.rocksdb.Status;
  */
 public final class StoreException extends RuntimeException {
     private static final long serialVersionUID = 1L;
+    // EMFILE, ENFILE and ENOMEM. RocksDB passes on the C library's words, and not the number.
+    private static final Pattern SHORTAGE =
+            Pattern.compile("Too many open files|Cannot allocate memory");
 
     private final boolean unreadable;
 
@@ -46,16 +50,24 @@ public final class StoreException extends RuntimeException {
     }
 
     private static boolean isCorruption(Status status) {
-        return status != null && status.getCode() == Status.Code.Corruption;
+        return status != null
+                && status.getCode() == Status.Code.Corruption
+                && !isShortage(status.getState());
     }
 
     /** Whether a read failed for what it should read: a bad checksum, or a bad sector. */
     public static boolean isUnreadable(RocksDBException e) {
-        return e.getStatus() != null && isUnreadable(e.getStatus().getCode());
+        return e.getStatus() != null && isUnreadable(e.getStatus().getCode(), e.getMessage());
     }
 
-    public static boolean isUnreadable(Status.Code code) {
-        return code == Status.Code.Corruption || code == Status.Code.IOError;
+    public static boolean isUnreadable(Status.Code code, String error) {
+        return (code == Status.Code.Corruption || code == Status.Code.IOError)
+                && !isShortage(error);
+    }
+
+    /** Whether the process lacked descriptors or memory, which says nothing about a file. */
+    public static boolean isShortage(String error) {
+        return error != null && SHORTAGE.matcher(error).find();
     }
 
     public static boolean isNoSpace(RocksDBException e) {

@@ -434,7 +434,7 @@ public final class ChainReader {
                 }
                 return false;
             }
-            if (StoreException.isUnreadable(code)) {
+            if (StoreException.isUnreadable(code, found.detail())) {
                 throw damaged(index, "is damaged on disk: " + found.detail());
             }
             if (code != Status.Code.Ok) {

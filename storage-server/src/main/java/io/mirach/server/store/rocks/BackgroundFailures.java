@@ -88,7 +88,10 @@ public final class BackgroundFailures implements AutoCloseable {
     void judge(FailedJob job) {
         switch (job.kind()) {
             case UNREADABLE -> quarantine(job.compacted().orElseThrow(), job.error());
-            case NO_SPACE -> LOG.warn("A compaction ran out of space: {}", job.error());
+            case SHORTAGE ->
+                    LOG.warn(
+                            "A compaction ran out of space, descriptors or memory: {}",
+                            job.error());
             case FATAL -> fail(new StoreException("RocksDB cannot write: " + job.error()));
         }
     }

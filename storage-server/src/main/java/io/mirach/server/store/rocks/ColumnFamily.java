@@ -121,7 +121,8 @@ public final class ColumnFamily implements AutoCloseable {
                 "compaction",
                 work,
                 (detail, e) -> {
-                    if (StoreException.isUnreadable(e)) {
+                    if (StoreException.isUnreadable(e)
+                            || StoreException.isShortage(e.getMessage())) {
                         failures.judge(FailedJob.compaction(name, e));
                     }
                     return new StoreException(detail, e);

@@ -17,8 +17,8 @@ record FailedJob(Optional<String> compacted, String error) {
     enum Kind {
         /** A compaction could not read a file. That is damage to one replica. */
         UNREADABLE,
-        /** A compaction ran out of space. What is stored is as it was. */
-        NO_SPACE,
+        /** A compaction ran out of space, descriptors or memory. What is stored is as it was. */
+        SHORTAGE,
         /** All else: the disk cannot be trusted with writes. */
         FATAL
     }
@@ -31,6 +31,9 @@ record FailedJob(Optional<String> compacted, String error) {
             Pattern.compile(
                     "While (pread|prefetching|open a file for random read|stat a file for size)",
                     Pattern.CASE_INSENSITIVE);
+    // The MANIFEST, and the file that becomes CURRENT. If RocksDB cannot write them, it refuses the
+    // writes of all groups, whatever paranoid_checks says.
+    private static final Pattern MANIFEST = Pattern.compile("/(MANIFEST-\\d+|\\d+\\.dbtmp):");
 
     /** A compaction that somebody asked for. */
     static FailedJob compaction(String family, RocksDBException why) {
@@ -45,12 +48,15 @@ record FailedJob(Optional<String> compacted, String error) {
     }
 
     Kind kind() {
-        if (compacted.isEmpty()) {
+        if (compacted.isEmpty() || MANIFEST.matcher(error).find()) {
             return Kind.FATAL;
+        }
+        if (error.startsWith(NO_SPACE) || StoreException.isShortage(error)) {
+            return Kind.SHORTAGE;
         }
         if (error.startsWith(CORRUPTION) || READING.matcher(error).find()) {
             return Kind.UNREADABLE;
         }
-        return error.startsWith(NO_SPACE) ? Kind.NO_SPACE : Kind.FATAL;
+        return Kind.FATAL;
     }
 }

@@ -1,7 +1,9 @@
 package io.mirach.server.store.rocks;
 
 import io.mirach.raft.DurableFiles;
+import java.io.File;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,6 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -17,7 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The column families with files that a compaction could not read. RocksDB would try that
+ * The column families with files that are missing or cannot be read. RocksDB would try their
  * compaction for ever. So their names are kept in a folder, and nothing compacts them until their
  * replicas are rebuilt. Thread-safe.
  */
@@ -69,7 +72,30 @@ public final class UnreadableFamilies {
         watchers.remove(name);
     }
 
-    /** A compaction could not read a file. */
+    /**
+     * Finds tables that are missing or cut, once all column families are {@link #opened}. Without
+     * {@code paranoid_checks} RocksDB starts with them, and the replica would count as whole.
+     */
+    public void checkTables(RocksDB db) throws RocksDBException {
+        // Compactions are running already.
+        db.disableFileDeletions();
+        try {
+            for (LiveFileMetaData table : db.getLiveFilesMetaData()) {
+                File file = new File(table.path(), table.fileName());
+                if (file.length() < table.size()) {
+                    String name = new String(table.columnFamilyName(), StandardCharsets.UTF_8);
+                    found(
+                            db,
+                            name,
+                            file + " is missing, or has less than " + table.size() + " bytes");
+                }
+            }
+        } finally {
+            db.enableFileDeletions();
+        }
+    }
+
+    /** A file cannot be read. */
     synchronized void found(RocksDB db, String name, String why) throws RocksDBException {
         ColumnFamilyHandle handle = handles.get(name);
         if (handle == null) {

@@ -93,6 +93,21 @@ class UnopenedTableTest {
         for (Path table : StoreTampering.tables(dir, HURT)) {
             Files.delete(table);
         }
+        requireThatTheStartFindsIt();
         requireThatOnlyOneIsHurt();
+    }
+
+    @Test
+    void itIsCut() throws IOException {
+        for (Path table : StoreTampering.tables(dir, HURT)) {
+            Files.write(table, Arrays.copyOf(Files.readAllBytes(table), FOOTER_BYTES));
+        }
+        requireThatTheStartFindsIt();
+        requireThatOnlyOneIsHurt();
+    }
+
+    private void requireThatTheStartFindsIt() throws IOException {
+        ChunkStores.open(dir, memory).close();
+        assertThat(new UnreadableFamilies(dir).contains("pg-" + HURT)).isTrue();
     }
 }
