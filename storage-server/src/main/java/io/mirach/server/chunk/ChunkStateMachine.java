@@ -44,6 +44,8 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
     private volatile ChunkStore store;
     // What readers check against: the newest entry that is applied.
     private volatile GroupTables tables;
+    // The tables of an entry that cuts a clone's tie, while it is committed; else null.
+    private volatile GroupTables cutting;
     // Confined to whoever applies.
     private BlockWriter blocks;
     private WindowCache windows;
@@ -128,6 +130,8 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
                 return applyNext(position, commands, place);
             } catch (StoreException e) {
                 throw e.isUnreadable() ? damaged(e) : e;
+            } finally {
+                cutting = null;
             }
         }
     }
@@ -157,6 +161,9 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
             }
             blocks.end();
             windows.flushTo(batch);
+            if (layers.hasCutATie()) {
+                cutting = changes.tables();
+            }
             batch.commit(position);
         }
         // After the commit: a reader that passes the new checks finds the new blocks.
@@ -324,6 +331,16 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
 
     GroupTables tables() {
         return tables;
+    }
+
+    /**
+     * What a reader compares its chain with once it has read. The store shows an entry before
+     * {@link #tables} does, and zeroes that follow a cut in that entry do not hide the former
+     * parent.
+     */
+    GroupTables tablesAfterRead() {
+        GroupTables coming = cutting;
+        return coming == null ? tables : coming;
     }
 
     ChunkStore store() {

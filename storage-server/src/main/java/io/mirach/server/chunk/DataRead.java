@@ -45,7 +45,7 @@ record DataRead(ReadTarget target, long firstBlock, int blockCount, ByteBufAlloc
             return Optional.empty();
         }
         BlocksRead blocks = found.get();
-        if (!target.isStill(chain, machine.tables())) {
+        if (!target.isStill(chain, machine.tablesAfterRead())) {
             blocks.data().release();
             return Optional.empty();
         }

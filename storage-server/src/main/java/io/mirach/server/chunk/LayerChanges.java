@@ -20,6 +20,7 @@ final class LayerChanges {
     private final BlockWriter blocks;
     private final BlockMover mover;
     private ChunkBatch batch;
+    private boolean cutATie;
 
     LayerChanges(TableChanges changes, BlockWriter blocks, BlockMover mover) {
         this.changes = changes;
@@ -30,7 +31,13 @@ final class LayerChanges {
     /** Starts an entry. */
     void begin(ChunkBatch entryBatch, long entryIndex) {
         batch = entryBatch;
+        cutATie = false;
         mover.begin(entryBatch, entryIndex);
+    }
+
+    /** Whether the entry under way has freed a clone of its parent. */
+    boolean hasCutATie() {
+        return cutATie;
     }
 
     /** Deletes a layer that nobody reads. */
@@ -166,6 +173,7 @@ final class LayerChanges {
             LayerRecord free = layer.withParent(Optional.empty()).withWork(Optional.empty());
             batch.putLayer(free);
             changes.set(tables.rechained(free));
+            cutATie = true;
         }
         return ErrorCode.OK;
     }

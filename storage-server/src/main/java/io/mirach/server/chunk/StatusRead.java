@@ -29,7 +29,7 @@ record StatusRead(ReadTarget target, BlockStatusRequest request)
         List<LayerId> baseChain = baseChain(tables);
         target.checkEnd(state, request.range().endBlock());
         BlockStatusReply reply = find(machine.store(), state, chain, baseChain);
-        GroupTables now = machine.tables();
+        GroupTables now = machine.tablesAfterRead();
         return target.isStill(chain, now) && baseChain(now).equals(baseChain)
                 ? Optional.of(reply)
                 : Optional.empty();

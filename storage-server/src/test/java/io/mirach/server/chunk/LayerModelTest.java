@@ -11,12 +11,10 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.protocol.data.WriteIdentity;
 import io.mirach.server.Seeds;
-import io.mirach.server.store.ChunkBatch;
 import io.mirach.server.store.StoreConfigs;
 import io.mirach.server.store.copy.StateDigests;
 import io.mirach.server.store.copy.StateExport;
 import io.mirach.server.store.format.LayerRecord;
-import io.mirach.server.store.format.VolumeRecord;
 import io.mirach.server.store.read.AllocatedRuns;
 import io.mirach.server.store.read.BlocksRead;
 import io.netty.buffer.ByteBuf;
@@ -40,14 +38,16 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * Volumes and clones of them are written to, sealed and partly forgotten, while their layers are
  * merged in every direction, by leaders that come and go and may be behind, with copies of their
- * commands coming late; replicas crash, lag, and are brought up by import. After each step every
- * version that can be read is what a plain copy of it says, and the replicas are the same. The seed
- * is the test's parameter; run one again with {@code -Dmirach.seed=N}.
+ * commands coming late, and readers that use chains long after they took them; replicas crash, lag,
+ * and are brought up by import. After each step every version that can be read is what a plain copy
+ * of it says, and the replicas are the same. The seed is the test's parameter; run one again with
+ * {@code -Dmirach.seed=N}.
  */
 class LayerModelTest {
     private static final int STEPS = 400;
     private static final int MAX_VOLUMES = 4;
     private static final int MAX_SNAPSHOTS = 4;
+    private static final int SLOW_CHAINS = 3;
     private static final int EXTENTS = 3;
     private static final int BLOCKS_PER_EXTENT = 8;
     private static final int EXTENT_BYTES = BLOCKS_PER_EXTENT * Block.BYTES;
@@ -67,6 +67,8 @@ class LayerModelTest {
         final VolumeId volume;
         final long[] sequences = new long[EXTENTS];
         final Map<Long, RandomWriter.Model> snapshots = new TreeMap<>();
+        // What slow readers took, oldest first.
+        final List<List<LayerId>> chains = new ArrayList<>();
         LayerId head;
         RandomWriter.Model model;
 
@@ -86,6 +88,7 @@ class LayerModelTest {
         final PagedImport pages;
         final List<Guest> guests = new ArrayList<>();
         final List<ByteBuf> sent = new ArrayList<>();
+        final List<ByteBuf> delayed = new ArrayList<>();
         final Set<VolumeId> flattened = new HashSet<>();
         long nextId = 100;
         long nowNanos;
@@ -119,7 +122,10 @@ class LayerModelTest {
         }
 
         void write() {
-            Guest guest = any(guests);
+            write(any(guests));
+        }
+
+        void write(Guest guest) {
             int extent = random.nextInt(EXTENTS);
             int from = random.nextInt(EXTENT_BYTES);
             int length = 1 + random.nextInt(EXTENT_BYTES - from);
@@ -150,8 +156,7 @@ class LayerModelTest {
             }
         }
 
-        void seal() {
-            Guest guest = any(guests);
+        void seal(Guest guest) {
             if (guest.snapshots.size() == MAX_SNAPSHOTS) {
                 forget(guest);
             }
@@ -176,7 +181,6 @@ class LayerModelTest {
                                     List.copyOf(guest.snapshots.keySet()))));
         }
 
-        /** The tables take a clone; who orders one is not of interest here. */
         void cloneOne() {
             Guest parent = any(guests);
             if (parent.snapshots.isEmpty() || guests.size() == MAX_VOLUMES) {
@@ -185,24 +189,22 @@ class LayerModelTest {
             long snapshot = any(List.copyOf(parent.snapshots.keySet()));
             LayerId head = new LayerId(nextId++);
             VolumeId volume = new VolumeId(nextId++);
-            pages.giveUp();
-            for (Replica replica : replicas()) {
-                replica.follow(first);
-                LayerId base = volume(replica, parent.volume).snapshots().get(snapshot);
-                try (ChunkBatch batch = replica.machine.store().begin()) {
-                    batch.putVolume(new VolumeRecord(volume, head, EXTENT_BYTES, SIZE_BYTES, -1L));
-                    batch.putLayer(new LayerRecord(head, volume, Optional.of(base), false));
-                    batch.commitRepair();
-                }
-                replica.machine.checkpoint();
-                replica.restart();
-            }
+            apply(
+                    Commands.order(
+                            new GroupOrder.OpenVolume(
+                                    Commands.PG,
+                                    volume,
+                                    EXTENT_BYTES,
+                                    SIZE_BYTES,
+                                    Commands.allSlots(),
+                                    head,
+                                    Optional.of(snapshot),
+                                    Optional.empty())));
             apply(Commands.admit(volume, 1, Commands.EPOCH));
             guests.add(new Guest(volume, head, parent.snapshots.get(snapshot).copy()));
         }
 
-        void drop() {
-            Guest guest = any(guests);
+        void drop(Guest guest) {
             if (guests.size() < 2) {
                 return;
             }
@@ -212,8 +214,7 @@ class LayerModelTest {
             }
         }
 
-        void flatten() {
-            Guest guest = any(guests);
+        void flatten(Guest guest) {
             ErrorCode answer =
                     apply(Commands.order(new GroupOrder.Flatten(Commands.PG, guest.volume)));
             if (answer == ErrorCode.OK) {
@@ -260,12 +261,39 @@ class LayerModelTest {
         }
 
         private void logMerge(ByteBuf command) {
+            if (random.nextInt(8) == 0) {
+                delayed.add(command);
+                return;
+            }
             sent.add(command.copy());
             if (apply(command) == ErrorCode.OK) {
                 merged++;
             }
             if (random.nextInt(10) == 0) {
                 apply(any(sent).copy());
+            }
+        }
+
+        /** A command comes into the log for the first time, long after it was planned. */
+        void mergeLate() {
+            if (!delayed.isEmpty()) {
+                logMerge(delayed.remove(random.nextInt(delayed.size())));
+            }
+        }
+
+        // ---- the slow readers ----
+
+        /** What they find is thrown away, but what they leave in the caches stays. */
+        void readSlowly() {
+            for (Guest guest : guests) {
+                List<LayerId> now = volume(first, guest.volume).chain();
+                if (!guest.chains.contains(now)) {
+                    guest.chains.add(now);
+                }
+                if (guest.chains.size() > SLOW_CHAINS) {
+                    guest.chains.remove(0);
+                }
+                content(first, any(guest.chains));
             }
         }
 
@@ -395,6 +423,7 @@ class LayerModelTest {
             pages.giveUp();
             replicas().forEach(Replica::close);
             sent.forEach(ByteBuf::release);
+            delayed.forEach(ByteBuf::release);
         }
     }
 
@@ -402,8 +431,7 @@ class LayerModelTest {
         return replica.machine.tables().volume(volume).orElseThrow();
     }
 
-    private static void requireEqual(
-            Replica replica, List<LayerId> chain, RandomWriter.Model model) {
+    private static byte[] content(Replica replica, List<LayerId> chain) {
         byte[] actual = new byte[SIZE_BYTES];
         int perExtent = BLOCKS_PER_EXTENT;
         for (int first = 0; first < SIZE_BYTES / Block.BYTES; first += perExtent) {
@@ -417,7 +445,12 @@ class LayerModelTest {
             }
             read.data().release();
         }
-        assertThat(Arrays.mismatch(actual, model.bytes))
+        return actual;
+    }
+
+    private static void requireEqual(
+            Replica replica, List<LayerId> chain, RandomWriter.Model model) {
+        assertThat(Arrays.mismatch(content(replica, chain), model.bytes))
                 .as("first byte that differs")
                 .isEqualTo(-1);
         AllocatedRuns runs =
@@ -425,7 +458,7 @@ class LayerModelTest {
                         .store()
                         .allocated(
                                 chain,
-                                perExtent,
+                                BLOCKS_PER_EXTENT,
                                 new BlockRange(0, SIZE_BYTES / Block.BYTES),
                                 1000);
         BitSet reported = new BitSet();
@@ -439,21 +472,23 @@ class LayerModelTest {
         try (Run run = new Run(seed)) {
             for (int step = 0; step < STEPS; step++) {
                 switch (run.random.nextInt(40)) {
-                    case 0, 1, 2 -> run.seal();
+                    case 0, 1, 2 -> run.seal(run.any(run.guests));
                     case 3 -> run.forget(run.any(run.guests));
                     case 4 -> run.cloneOne();
-                    case 5 -> run.flatten();
+                    case 5 -> run.flatten(run.any(run.guests));
                     case 6 -> run.crash();
                     case 7, 8, 9 -> run.follow();
                     case 10, 11, 12 -> run.importSome();
                     case 13 -> {
                         if (run.random.nextInt(4) == 0) {
-                            run.drop();
+                            run.drop(run.any(run.guests));
                         }
                     }
                     case 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24 -> run.merge();
+                    case 25, 26 -> run.mergeLate();
                     default -> run.write();
                 }
+                run.readSlowly();
                 run.requireModels(run.first);
             }
             run.settle();
@@ -469,6 +504,37 @@ class LayerModelTest {
             // Else it shows nothing.
             assertThat(run.merged).isGreaterThan(10);
             assertThat(run.imports).isPositive();
+        }
+    }
+
+    /** Among all steps, few flatten a clone while a layer of its own is merged. Here all do. */
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void aFlattenedCloneShowsNothingOfItsFormerParent(long seed) {
+        try (Run run = new Run(seed)) {
+            for (int i = 0; i < 4 * EXTENTS; i++) {
+                run.write();
+            }
+            run.seal(run.guests.get(0));
+            for (int round = 0; round < 15; round++) {
+                run.cloneOne();
+                Guest clone = run.guests.get(1);
+                run.write(clone);
+                run.seal(clone);
+                run.flatten(clone);
+                for (int step = 0; step < 25; step++) {
+                    switch (run.random.nextInt(8)) {
+                        case 0 -> run.forget(clone);
+                        case 1 -> run.mergeLate();
+                        case 2, 3 -> run.merge();
+                        default -> run.write(clone);
+                    }
+                    run.readSlowly();
+                    run.requireModels(run.first);
+                }
+                run.drop(clone);
+                run.lagging.follow(run.first);
+            }
         }
     }
 }

@@ -39,6 +39,8 @@ public final class StateExport implements AutoCloseable {
     private final Snapshot snapshot;
     private final LogPosition position;
     private final BlockSizes sizes;
+    // Under this, as every use of the snapshot: RocksDB frees it at once.
+    private boolean closed;
 
     public StateExport(ColumnFamily family, KeptSegments segments) {
         this.family = family;
@@ -131,7 +133,10 @@ public final class StateExport implements AutoCloseable {
         }
     }
 
-    private <T> T reading(ColumnFamily.SnapshotCall<T> work) {
+    private synchronized <T> T reading(ColumnFamily.SnapshotCall<T> work) {
+        if (closed) {
+            throw new StoreException("an export of " + family.name() + " is read after its close");
+        }
         return family.call(
                 "export",
                 (db, handle) -> {
@@ -154,7 +159,8 @@ public final class StateExport implements AutoCloseable {
     }
 
     @Override
-    public void close() {
+    public synchronized void close() {
+        closed = true;
         family.release(snapshot);
     }
 

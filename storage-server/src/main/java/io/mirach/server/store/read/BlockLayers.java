@@ -66,7 +66,7 @@ final class BlockLayers {
         if (decides(newest, blockCount)) {
             return layers(blockCount, newest, null);
         }
-        return views.find(chain.get(1), extent, viewToken)
+        return views.find(chain, extent, viewToken)
                 .map(older -> layers(blockCount, newest, older))
                 .orElse(null);
     }
@@ -108,12 +108,12 @@ final class BlockLayers {
     }
 
     private SealedViews.View older(Stored stored) throws RocksDBException {
-        Optional<SealedViews.View> known = views.find(chain.get(1), extent, viewToken);
+        Optional<SealedViews.View> known = views.find(chain, extent, viewToken);
         if (known.isPresent()) {
             return known.get();
         }
         SealedViews.View view = look(stored);
-        views.keep(chain.get(1), extent, viewToken, view);
+        views.keep(chain, extent, viewToken, view);
         return view;
     }
 

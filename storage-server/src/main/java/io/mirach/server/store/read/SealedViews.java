@@ -3,6 +3,7 @@ package io.mirach.server.store.read;
 import io.mirach.model.LayerId;
 import java.util.Collection;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -13,7 +14,8 @@ import java.util.Optional;
  *
  * <p>A view is used only by who asked for a {@link #token} before he took his RocksDB snapshot, and
  * only if the view is not younger than the token: else it may say where a block is by now, and not
- * where it was.
+ * where it was. It is also used only for the very layers that it was made of: a flatten changes
+ * what lies below a layer, and a slow reader may come with the former chain at any time.
  */
 public final class SealedViews {
     /** A token with which nothing is found or kept: something is being changed. */
@@ -35,7 +37,20 @@ public final class SealedViews {
 
     private record Key(long extent, LayerId top) {}
 
-    private record Kept(View view, long token) {}
+    private record Kept(View view, List<LayerId> chain, long token) {
+        /** The first layers may differ: clones of one snapshot share their views. */
+        @SuppressWarnings("ReferenceEquality") // Only a short cut.
+        boolean isBelow(List<LayerId> other) {
+            if (chain == other) {
+                return true;
+            }
+            boolean same = chain.size() == other.size();
+            for (int i = 1; same && i < chain.size(); i++) {
+                same = chain.get(i).value() == other.get(i).value();
+            }
+            return same;
+        }
+    }
 
     private final int capacity;
     // Guarded by this, as all below; the one that was used longest ago first.
@@ -58,19 +73,21 @@ public final class SealedViews {
     /**
      * What is known of an extent.
      *
-     * @param top the newest of the layers
+     * @param chain newest first; the view is of all its layers but the first
      */
-    synchronized Optional<View> find(LayerId top, long extent, long token) {
-        Kept kept = views.get(new Key(extent, top));
-        return kept == null || kept.token() > token ? Optional.empty() : Optional.of(kept.view());
+    synchronized Optional<View> find(List<LayerId> chain, long extent, long token) {
+        Kept kept = views.get(new Key(extent, chain.get(1)));
+        return kept == null || kept.token() > token || !kept.isBelow(chain)
+                ? Optional.empty()
+                : Optional.of(kept.view());
     }
 
     /** Keeps what was found in a state that was taken after the token, unless it changed since. */
-    synchronized void keep(LayerId top, long extent, long token, View view) {
+    synchronized void keep(List<LayerId> chain, long extent, long token, View view) {
         if (changing || token != changes) {
             return;
         }
-        views.put(new Key(extent, top), new Kept(view, token));
+        views.put(new Key(extent, chain.get(1)), new Kept(view, chain, token));
         if (views.size() > capacity) {
             views.remove(views.keySet().iterator().next());
         }
