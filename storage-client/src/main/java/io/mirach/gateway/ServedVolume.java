@@ -181,15 +181,10 @@ final class ServedVolume {
                 new NbdExport(
                         new ExportDescription(
                                 name, volume.sizeBytes(), volume.readOnly(), description(volume)),
-                        metrics.measured(writeOrder.connect(volume)),
-                        this::left,
-                        this::isShared);
+                        presence -> metrics.measured(writeOrder.connect(volume, presence)),
+                        this::left);
         holds.add(hold);
         return hold;
-    }
-
-    private synchronized boolean isShared() {
-        return holds.size() > 1;
     }
 
     private static String description(AttachedVolume volume) {

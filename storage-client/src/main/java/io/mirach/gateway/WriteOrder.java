@@ -1,19 +1,22 @@
 package io.mirach.gateway;
 
 import io.mirach.client.VolumeIo;
+import io.mirach.nbd.ClientPresence;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Keeps a write of one connection behind those that other connections of the same volume have on
- * their way to the same bytes. Linux's NBD client drops a connection that is slow to answer and
- * repeats its requests on another one; it may then write anew, while the first copy is still under
- * way and would land on the newer data. Thread-safe; never blocks.
+ * Keeps what a dead connection sent from landing on newer data. A client may drop a connection that
+ * is slow to answer, and go on writing on another one. The old write then reaches this class either
+ * before the newer one, which waits for it, or after it. In that case it looks like any overwrite,
+ * so it starts only once its client has proved to be there. Thread-safe; never blocks.
  */
 final class WriteOrder {
     /**
@@ -28,6 +31,8 @@ final class WriteOrder {
         private final long endBytes;
         // What has to settle before this may start.
         private List<CompletableFuture<Void>> earlier = List.of();
+        // Whether it may have been sent before something that another connection has done.
+        private boolean overtaken;
         // Null until another write waits for this one.
         private CompletableFuture<Void> settled;
 
@@ -50,10 +55,17 @@ final class WriteOrder {
     private final TreeSet<Write> underWay = new TreeSet<>(BY_OFFSET);
     private final List<Write> longOnes = new ArrayList<>();
     private long lastNumber;
+    private long lastWriteNanos;
+    private long connections;
+    // Null until there is a second connection.
+    private LatestWrites latest;
 
     /** The volume as one connection is to use it. */
-    VolumeIo connect(VolumeIo volume) {
-        return new Connection(volume);
+    synchronized VolumeIo connect(VolumeIo volume, ClientPresence client) {
+        if (++connections == 2) {
+            latest = new LatestWrites();
+        }
+        return new Connection(volume, client);
     }
 
     private synchronized Write begin(Connection connection, long offsetBytes, long lengthBytes) {
@@ -61,6 +73,8 @@ final class WriteOrder {
         if (connection.underWay < underWay.size() + longOnes.size()) {
             write.earlier = overlapping(write);
         }
+        write.overtaken = latest != null && noteAmongOthers(write);
+        lastWriteNanos = System.nanoTime();
         connection.underWay++;
         if (write.isIndexed()) {
             underWay.add(write);
@@ -68,6 +82,23 @@ final class WriteOrder {
             longOnes.add(write);
         }
         return write;
+    }
+
+    /** Returns whether the write may have been overtaken. */
+    private boolean noteAmongOthers(Write write) {
+        Connection own = write.connection;
+        latest.add(write.number, own.id, write.offsetBytes, write.endBytes);
+        // A new session may be a restarted guest, which also relies on what it has only read.
+        boolean overtaken =
+                own.knownConnections != connections
+                        || own.wasOvertakenInHandshake()
+                        || latest.mayOverlap(write.number, own.knownNumber);
+        if (overtaken || own.knownNumber == write.number - 1) {
+            own.knownNumber = write.number;
+        }
+        own.knownConnections = connections;
+        own.precedingWriteNanos = OptionalLong.empty();
+        return overtaken;
     }
 
     private List<CompletableFuture<Void>> overlapping(Write write) {
@@ -108,25 +139,60 @@ final class WriteOrder {
     }
 
     private final class Connection extends ForwardingVolume {
-        // Guarded by the order.
+        private final ClientPresence client;
+        private final long id = connections;
+        // Guarded by the order, as all below.
         private int underWay;
+        // The client has outlived the other connections' writes, and their beginnings, up to these.
+        private long knownNumber = lastNumber;
+        private long knownConnections = connections;
+        // The volume's last write before this connection entered; empty once it has written.
+        private OptionalLong precedingWriteNanos =
+                lastNumber == 0 ? OptionalLong.empty() : OptionalLong.of(lastWriteNanos);
 
-        private Connection(VolumeIo volume) {
+        private Connection(VolumeIo volume, ClientPresence client) {
             super(volume);
+            this.client = client;
         }
 
+        /** A client may send requests without waiting for the end of its handshake. */
+        private boolean wasOvertakenInHandshake() {
+            return precedingWriteNanos.isPresent()
+                    && precedingWriteNanos.getAsLong() - client.connectedNanos() > 0;
+        }
+
+        /**
+         * @param data released if the write never starts
+         */
         private CompletableFuture<Void> inOrder(
-                long offsetBytes, long lengthBytes, Supplier<CompletableFuture<Void>> start) {
+                long offsetBytes,
+                long lengthBytes,
+                ByteBuf data,
+                Supplier<CompletableFuture<Void>> start) {
             Write write = begin(this, offsetBytes, lengthBytes);
-            return CompletableFuture.allOf(write.earlier.toArray(CompletableFuture<?>[]::new))
-                    .thenCompose(settled -> start.get())
+            CompletableFuture<Void> ready =
+                    CompletableFuture.allOf(write.earlier.toArray(CompletableFuture<?>[]::new));
+            if (write.overtaken) {
+                ready = CompletableFuture.allOf(ready, confirmOrRelease(data));
+            }
+            return ready.thenCompose(settled -> start.get())
                     .whenComplete((done, failure) -> end(write));
+        }
+
+        private CompletableFuture<Void> confirmOrRelease(ByteBuf data) {
+            return client.confirm()
+                    .whenComplete(
+                            (there, gone) -> {
+                                if (gone != null) {
+                                    data.release();
+                                }
+                            });
         }
 
         @Override
         public CompletableFuture<Void> write(long offsetBytes, ByteBuf data) {
             return inOrder(
-                    offsetBytes, data.readableBytes(), () -> volume.write(offsetBytes, data));
+                    offsetBytes, data.readableBytes(), data, () -> volume.write(offsetBytes, data));
         }
 
         @Override
@@ -135,13 +201,17 @@ final class WriteOrder {
             return inOrder(
                     offsetBytes,
                     lengthBytes,
+                    Unpooled.EMPTY_BUFFER,
                     () -> volume.writeZeroes(offsetBytes, lengthBytes, keepAllocated));
         }
 
         @Override
         public CompletableFuture<Void> discard(long offsetBytes, long lengthBytes) {
             return inOrder(
-                    offsetBytes, lengthBytes, () -> volume.discard(offsetBytes, lengthBytes));
+                    offsetBytes,
+                    lengthBytes,
+                    Unpooled.EMPTY_BUFFER,
+                    () -> volume.discard(offsetBytes, lengthBytes));
         }
     }
 }

@@ -73,4 +73,13 @@ enum HeaderStyle {
         // Big-endian: the low half of a longer field comes last, too.
         out.setInt(headerIndex + chunkHeaderBytes - 4, payloadBytes);
     }
+
+    /** The magic with which any request can be answered. */
+    int replyMagic() {
+        return switch (this) {
+            case SIMPLE -> NbdProtocol.SIMPLE_REPLY_MAGIC;
+            case STRUCTURED -> NbdProtocol.STRUCTURED_REPLY_MAGIC;
+            case EXTENDED -> NbdProtocol.EXTENDED_REPLY_MAGIC;
+        };
+    }
 }

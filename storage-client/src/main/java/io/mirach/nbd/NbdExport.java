@@ -9,17 +9,16 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /** One session's hold on an attached volume. Thread-safe. */
 public final class NbdExport {
-    private record Session(EventLoop loop, BooleanSupplier clientEnded) {}
+    private record Session(EventLoop loop, Transmission transmission) {}
 
     private final ExportDescription description;
     private final VolumeIo volume;
     private final Consumer<NbdExport> onLeave;
-    private final BooleanSupplier hasSiblings;
     private final CompletableFuture<MirachException> ended = new CompletableFuture<>();
     private final CompletableFuture<String> hungUp = new CompletableFuture<>();
     private final AtomicBoolean left = new AtomicBoolean();
@@ -31,21 +30,32 @@ public final class NbdExport {
      * @param onLeave called once, on the session's event loop, after its last request completed
      */
     public NbdExport(ExportDescription description, VolumeIo volume, Consumer<NbdExport> onLeave) {
-        this(description, volume, onLeave, () -> false);
+        this(description, client -> volume, onLeave);
     }
 
     /**
-     * @param hasSiblings whether other sessions may write to the volume; asked on any thread
+     * @param volume makes a volume that may ask for the session's client
      */
     public NbdExport(
             ExportDescription description,
-            VolumeIo volume,
-            Consumer<NbdExport> onLeave,
-            BooleanSupplier hasSiblings) {
+            Function<ClientPresence, VolumeIo> volume,
+            Consumer<NbdExport> onLeave) {
         this.description = Objects.requireNonNull(description, "description");
-        this.volume = Objects.requireNonNull(volume, "volume");
         this.onLeave = Objects.requireNonNull(onLeave, "onLeave");
-        this.hasSiblings = Objects.requireNonNull(hasSiblings, "hasSiblings");
+        this.volume = Objects.requireNonNull(volume.apply(new Client()), "volume");
+    }
+
+    /** Stands for the client of a session that has yet to enter. */
+    private final class Client implements ClientPresence {
+        @Override
+        public long connectedNanos() {
+            return session.transmission().connectedNanos();
+        }
+
+        @Override
+        public CompletableFuture<Void> confirm() {
+            return session.transmission().confirm();
+        }
     }
 
     public ExportDescription description() {
@@ -54,10 +64,6 @@ public final class NbdExport {
 
     public VolumeIo volume() {
         return volume;
-    }
-
-    boolean hasSiblings() {
-        return hasSiblings.getAsBoolean();
     }
 
     /**
@@ -90,10 +96,9 @@ public final class NbdExport {
      * Requests may come from now on.
      *
      * @param loop that handles the session's events
-     * @param clientEnded whether the client was seen to send nothing more; asked on the loop
      */
-    void enter(EventLoop loop, BooleanSupplier clientEnded) {
-        session = new Session(loop, clientEnded);
+    void enter(EventLoop loop, Transmission transmission) {
+        session = new Session(loop, transmission);
     }
 
     /** The session is over; calls after the first do nothing. */
@@ -125,11 +130,7 @@ public final class NbdExport {
         try {
             afterPolling(
                     entered.loop(),
-                    () -> {
-                        if (!entered.clientEnded().getAsBoolean()) {
-                            known.complete(null);
-                        }
-                    });
+                    () -> entered.transmission().unlessAbandoned(() -> known.complete(null)));
         } catch (RejectedExecutionException ended) {
             // The server is closed, and tells when its sessions are over.
         }

@@ -3,7 +3,6 @@ package io.mirach.nbd;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
 import io.netty.handler.ssl.SslHandler;
@@ -28,10 +27,6 @@ import org.slf4j.LoggerFactory;
 public final class NbdSession extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = LoggerFactory.getLogger(NbdSession.class);
     private static final long LINGER_MS = 2000;
-    private static final long LONG_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
-
-    /** From linux/tcp_states.h. */
-    private static final int TCP_ESTABLISHED = 1;
 
     private final Reception reception;
     private final NbdLimits limits;
@@ -41,7 +36,6 @@ public final class NbdSession extends ChannelInboundHandlerAdapter {
     private volatile ChannelHandlerContext ctx;
     private Phase phase;
     private boolean blocked;
-    private long blockedSinceNanos;
     private boolean consuming;
     private boolean discarding;
 
@@ -152,23 +146,13 @@ public final class NbdSession extends ChannelInboundHandlerAdapter {
 
     /** Goes on after a phase had said that it cannot. */
     void resume() {
-        if (blocked) {
-            blocked = false;
-            if (System.nanoTime() - blockedSinceNanos > LONG_WAIT_NANOS && hasPeerClosed()) {
-                phase.onStaleInput();
-            }
-        }
+        blocked = false;
         advance();
     }
 
-    /**
-     * Whether the client has closed a connection from which not all was read yet. Only TCP tells;
-     * over a unix socket the reply that comes before a session goes on finds it out.
-     */
-    private boolean hasPeerClosed() {
-        return ctx.channel() instanceof EpollSocketChannel tcp
-                && tcp.isOpen()
-                && tcp.tcpInfo().state() != TCP_ESTABLISHED;
+    /** Whether the socket is not read for now, so that the end of its input may be out of sight. */
+    boolean isBlocked() {
+        return blocked;
     }
 
     private void advance() {
@@ -198,7 +182,6 @@ public final class NbdSession extends ChannelInboundHandlerAdapter {
             ByteBuf bytes = input.peek();
             if (bytes.isReadable() && !phase.consume(bytes)) {
                 blocked = true;
-                blockedSinceNanos = System.nanoTime();
             }
             if (!bytes.isReadable()) {
                 input.poll().release();

@@ -460,11 +460,6 @@ final class Negotiation implements Phase {
     }
 
     @Override
-    public void onStaleInput() {
-        // Options change nothing.
-    }
-
-    @Override
     public void onWritable() {
         if (state == State.OPTIONS) {
             session.resume();

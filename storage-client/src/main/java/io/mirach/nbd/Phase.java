@@ -19,12 +19,6 @@ interface Phase {
     /** The client will send nothing more, but may still read. */
     void onInputEnd();
 
-    /**
-     * What comes next was sent long ago by a client that has closed the connection since, and may
-     * have repeated it on another one.
-     */
-    void onStaleInput();
-
     /** The channel takes bytes again. */
     void onWritable();
 

@@ -2,6 +2,7 @@ package io.mirach.nbd;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -27,6 +28,9 @@ final class ReplyWriter {
     private int batchReplies;
     private boolean unflushed;
 
+    /** Of the next reply's magic, sent already. */
+    private int aheadBytes;
+
     /**
      * @param onSent told how many replies have left for the socket, or were lost with it
      */
@@ -38,7 +42,7 @@ final class ReplyWriter {
 
     /** Success of a request whose reply has no payload. */
     void done(Request request) {
-        if (style == HeaderStyle.EXTENDED) {
+        if (style == HeaderStyle.EXTENDED || (aheadBytes > 0 && style.hasChunks())) {
             chunkHeader(request, true, NbdProtocol.REPLY_TYPE_NONE, 0);
         } else {
             simpleHeader(request, NbdErrno.OK);
@@ -139,6 +143,26 @@ final class ReplyWriter {
         batchReplies++;
     }
 
+    /** Whether a further byte of the next reply is known, whichever request it will answer. */
+    boolean canSendAhead() {
+        return aheadBytes < Integer.BYTES;
+    }
+
+    /** Sends that byte. A reply must follow. */
+    ChannelFuture sendAhead() {
+        writeBatch();
+        aheadBytes++;
+        int next = style.replyMagic() >>> (Integer.SIZE - aheadBytes * Byte.SIZE);
+        return ctx.writeAndFlush(ctx.alloc().buffer(1).writeByte(next))
+                .addListener(sent -> closeOnFailure(sent.isSuccess()));
+    }
+
+    private ByteBuf unsent(ByteBuf replies) {
+        replies.skipBytes(aheadBytes);
+        aheadBytes = 0;
+        return replies;
+    }
+
     void flush() {
         writeBatch();
         if (unflushed) {
@@ -180,7 +204,7 @@ final class ReplyWriter {
     private void payload(ByteBuf payload, Runnable onPayloadSent) {
         writeBatch();
         unflushed = true;
-        ctx.write(payload)
+        ctx.write(unsent(payload))
                 .addListener(
                         sent -> {
                             onPayloadSent.run();
@@ -203,7 +227,7 @@ final class ReplyWriter {
         batch = null;
         int replies = takeBatchReplies();
         unflushed = true;
-        ctx.write(full)
+        ctx.write(unsent(full))
                 .addListener(
                         sent -> {
                             onSent.accept(replies);

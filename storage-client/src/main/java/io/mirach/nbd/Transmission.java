@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * all that came, also while the client has yet to take its replies.
  */
 // Confined to the session's event loop.
-final class Transmission implements Phase, RequestReader.Listener {
+final class Transmission implements Phase, RequestReader.Listener, ClientPresence {
     private static final Logger LOG = LoggerFactory.getLogger(Transmission.class);
 
     private final NbdSession session;
@@ -39,6 +39,9 @@ final class Transmission implements Phase, RequestReader.Listener {
 
     /** Of these, the ones that the volume has yet to answer. */
     private int atVolume;
+
+    /** The latest; null if there was none. */
+    private ClientProbe probe;
 
     private boolean ending;
     private boolean hangingUp;
@@ -69,7 +72,7 @@ final class Transmission implements Phase, RequestReader.Listener {
                         () -> ctx.executor().execute(this::retryMemory));
         this.reader =
                 new RequestReader(style, rules, memory, new PayloadCollector(ctx.alloc()), this);
-        export.enter(ctx.channel().eventLoop(), this::hasClientEnded);
+        export.enter(ctx.channel().eventLoop(), this);
         export.ended().thenAccept(reason -> ctx.executor().execute(() -> end(reason)));
         export.hungUp().thenAccept(why -> ctx.executor().execute(() -> hangUp(why)));
     }
@@ -79,6 +82,47 @@ final class Transmission implements Phase, RequestReader.Listener {
         return reader.isStopped() || session.isInputEnding();
     }
 
+    /** Runs a task unless the client has ended, and may have left requests behind. */
+    void unlessAbandoned(Runnable task) {
+        if (hasClientEnded()) {
+            return;
+        }
+        // A client that leaves its replies unread would not answer, and its close is a reset.
+        if (session.isBlocked() && atVolume > 0 && ctx.channel().isWritable()) {
+            confirm().thenRun(task);
+        } else {
+            task.run();
+        }
+    }
+
+    @Override
+    public long connectedNanos() {
+        return session.startedNanos();
+    }
+
+    @Override
+    public CompletableFuture<Void> confirm() {
+        if (isProbing()) {
+            // That answer may be older than this question.
+            return probe.outcome().thenCompose(earlier -> confirm());
+        }
+        probe = new ClientProbe(ctx.channel(), writer, () -> atVolume > 0);
+        probe.start();
+        probe.outcome().thenRunAsync(this::readOn, ctx.executor());
+        return probe.outcome();
+    }
+
+    private boolean isProbing() {
+        return probe != null && !probe.outcome().isDone();
+    }
+
+    private void readOn() {
+        // A request that waits for memory goes on when it has that.
+        if (!reader.hasIncomplete()) {
+            session.resume();
+        }
+    }
+
     @Override
     public boolean consume(ByteBuf in) {
         return reader.consume(in);
@@ -86,6 +130,11 @@ final class Transmission implements Phase, RequestReader.Listener {
 
     @Override
     public boolean isFull() {
+        // A probe needs a moment at which all replies are acknowledged.
+        return isProbing() || isAtLimit();
+    }
+
+    private boolean isAtLimit() {
         return inFlight + (reader.hasIncomplete() ? 1 : 0)
                 >= session.limits().maxInFlightRequests();
     }
@@ -216,7 +265,7 @@ final class Transmission implements Phase, RequestReader.Listener {
 
     /** Replies have left for the socket, or were lost with it. */
     private void repliesSent(int replies) {
-        boolean wasFull = isFull();
+        boolean wasFull = isAtLimit();
         inFlight -= replies;
         lastProgressNanos = System.nanoTime();
         if (isIdle() && !inactive) {
@@ -302,18 +351,6 @@ final class Transmission implements Phase, RequestReader.Listener {
     }
 
     @Override
-    public void onStaleInput() {
-        if (!reader.isStopped() && export.hasSiblings()) {
-            LOG.info(
-                    "{} was closed while requests waited: they are dropped, since another"
-                            + " connection may have repeated them",
-                    ctx.channel());
-            reader.dropIncomplete();
-            goodbye();
-        }
-    }
-
-    @Override
     public void onWritable() {
         lastProgressNanos = System.nanoTime();
     }
@@ -324,6 +361,10 @@ final class Transmission implements Phase, RequestReader.Listener {
         reader.dropIncomplete();
         reader.stop();
         writer.release();
+        if (isProbing()) {
+            LOG.info("{} was closed while requests waited: they are dropped", ctx.channel());
+            probe.onInactive();
+        }
         answerFinished();
     }
 
@@ -350,11 +391,12 @@ final class Transmission implements Phase, RequestReader.Listener {
                 lastProgressNanos = nowNanos;
             }
         }
+        boolean ignoresProbe = isProbing() && probe.awaitsClient();
         boolean holdsUpOthers =
                 memoryIsShort
                         && memory.holdsPooled()
-                        && (reader.awaitsPayload() || !ctx.channel().isWritable());
-        boolean leavesRepliesUnread = hasClientEnded() && atVolume == 0;
+                        && (reader.awaitsPayload() || ignoresProbe || !ctx.channel().isWritable());
+        boolean leavesRepliesUnread = hasClientEnded() && (atVolume == 0 || ignoresProbe);
         return (holdsUpOthers || leavesRepliesUnread)
                 && nowNanos - lastProgressNanos > timeoutNanos;
     }

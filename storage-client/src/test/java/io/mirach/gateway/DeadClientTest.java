@@ -9,10 +9,13 @@ import io.mirach.nbd.NbdLimits;
 import io.mirach.nbd.NbdServer;
 import io.mirach.nbd.RawClient;
 import io.mirach.nbd.SparseVolume;
+import io.mirach.protocol.ErrorCode;
+import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -20,11 +23,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A hypervisor dies with writes on their way, and its guest starts anew at the same gateway. */
 class DeadClientTest {
     private static final int MORE_THAN_IN_FLIGHT = 1100;
+    private static final int MORE_THAN_LENT_BYTES = 5 << 20;
 
     @TempDir Path folder;
     private final FakeCluster cluster = new FakeCluster();
@@ -136,6 +141,116 @@ class DeadClientTest {
             entering(address, "alpha").get(20, TimeUnit.SECONDS).close();
             alpha.releaseAll();
             assertThat(living.reply(0)).isEqualTo(1);
+        }
+    }
+
+    /** Returns clients of another volume, whose reads hold the pool until that volume answers. */
+    private List<RawClient> useUpMemory(NbdAddress address) throws IOException {
+        List<RawClient> hogs = List.of(entered(address, "beta"), entered(address, "beta"));
+        SparseVolume beta = cluster.content("beta");
+        beta.hold();
+        beta.failWith(ErrorCode.TIMEOUT);
+        for (RawClient hog : hogs) {
+            for (int i = 0; i < 4; i++) {
+                hog.read(i, 0, 16 << 20);
+            }
+        }
+        await().until(() -> beta.heldCount() == 8);
+        return hogs;
+    }
+
+    private byte firstByte() {
+        ByteBuf read = cluster.content("alpha").read(0, 1).join();
+        try {
+            return read.readByte();
+        } finally {
+            read.release();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"unix, false", "unix, true", "tcp, false", "tcp, true"})
+    void whatWaitedForMemoryDoesNotLandOnASiblingsData(String kind, boolean backlog)
+            throws Exception {
+        NbdAddress address = listen(kind);
+        List<RawClient> hogs = useUpMemory(address);
+        try (RawClient sibling = entered(address, "alpha")) {
+            dieWithAWaitingWrite(address, backlog);
+            sibling.write(1, 0, (byte) 2);
+            sibling.reply(0);
+            requireNewerDataStays(hogs);
+        }
+    }
+
+    @Test
+    void whatWaitedForMemoryDoesNotLandOnASuccessorsData() throws Exception {
+        NbdAddress address = listen("tcp");
+        List<RawClient> hogs = useUpMemory(address);
+        dieWithAWaitingWrite(address, true);
+        try (RawClient successor = entered(address, "alpha")) {
+            successor.write(1, 0, (byte) 2);
+            successor.reply(0);
+            requireNewerDataStays(hogs);
+        }
+    }
+
+    private static void dieWithAWaitingWrite(NbdAddress address, boolean backlog)
+            throws IOException {
+        try (RawClient dying = entered(address, "alpha")) {
+            dying.read(1, 0, MORE_THAN_LENT_BYTES);
+            dying.write(2, 0, (byte) 1);
+            if (backlog) {
+                dying.fillSocket();
+            }
+        }
+    }
+
+    private void requireNewerDataStays(List<RawClient> hogs) throws IOException {
+        SparseVolume alpha = holding();
+        cluster.content("beta").releaseAll();
+        for (RawClient hog : hogs) {
+            hog.close();
+        }
+        // No reply gives the client's end away before its write is read.
+        await().until(() -> server.connectionCount() == 1 || alpha.heldCount() > 1);
+        alpha.releaseAll();
+        assertThat(firstByte()).isEqualTo((byte) 2);
+    }
+
+    @Test
+    void itsSuccessorAlsoWaitsIfItsEndIsStuckBehindUnreadBytes() throws Exception {
+        NbdAddress address = listen("tcp");
+        SparseVolume alpha;
+        try (RawClient dying = entered(address, "alpha")) {
+            alpha = holding();
+            for (int i = 0; i < MORE_THAN_IN_FLIGHT; i++) {
+                dying.write(i, i, (byte) 7);
+            }
+            await().until(() -> alpha.heldCount() == 1024);
+            dying.fillSocket();
+        }
+        CompletableFuture<RawClient> successor = entering(address, "alpha");
+        letOthersPass(address);
+        assertThat(successor).isNotDone();
+        alpha.releaseAll();
+        successor.get(20, TimeUnit.SECONDS).close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"unix", "tcp"})
+    void livingSiblingsOverwriteEachOtherAlsoAfterEndingTheirSide(String kind) throws Exception {
+        NbdAddress address = listen(kind);
+        try (RawClient one = entered(address, "alpha");
+                RawClient other = entered(address, "alpha")) {
+            for (byte value = 1; value <= 20; value++) {
+                RawClient writer = value % 2 == 0 ? one : other;
+                writer.write(value, 0, value);
+                if (value > 18) {
+                    writer.shutdownOutput();
+                }
+                assertThat(writer.reply(0)).isEqualTo(value);
+                assertThat(firstByte()).isEqualTo(value);
+            }
         }
     }
 }

@@ -3,6 +3,7 @@ package io.mirach.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.client.VolumeIo;
+import io.mirach.nbd.ClientPresence;
 import io.mirach.nbd.SparseVolume;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -19,8 +20,26 @@ class WriteOrderTest {
 
     private final SparseVolume disk = new SparseVolume("disk", 1L << 40);
     private final WriteOrder order = new WriteOrder();
-    private final VolumeIo first = order.connect(disk);
-    private final VolumeIo second = order.connect(disk);
+    private final Client client = new Client();
+    private final VolumeIo first = order.connect(disk, client);
+    private final VolumeIo second = order.connect(disk, client);
+
+    private static final class Client implements ClientPresence {
+        private final long connectedNanos = System.nanoTime();
+        CompletableFuture<Void> answer = CompletableFuture.completedFuture(null);
+        int questions;
+
+        @Override
+        public long connectedNanos() {
+            return connectedNanos;
+        }
+
+        @Override
+        public CompletableFuture<Void> confirm() {
+            questions++;
+            return answer;
+        }
+    }
 
     private static ByteBuf block(int value) {
         byte[] bytes = new byte[BLOCK];
@@ -100,7 +119,7 @@ class WriteOrderTest {
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
     void theLatestWriteOfAnyConnectionStays(long seed) {
         Random random = new Random(seed);
-        List<VolumeIo> connections = List.of(first, second, order.connect(disk));
+        List<VolumeIo> connections = List.of(first, second, order.connect(disk, client));
         int[] latest = new int[32];
         List<CompletableFuture<Void>> all = new ArrayList<>();
         disk.hold();
@@ -133,5 +152,41 @@ class WriteOrderTest {
                     .as("block %s", block)
                     .isEqualTo(latest[block]);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, LatestWrites.KEPT - 2, LatestWrites.KEPT - 1, LatestWrites.KEPT})
+    void anOvertakenWriteOfAClientThatHasLeftIsDropped(int writesBetween) {
+        first.write(0, block(1)).join();
+        second.write(0, block(2)).join();
+        for (int i = 0; i < writesBetween; i++) {
+            second.discard(BLOCK, BLOCK).join();
+        }
+        client.answer = new CompletableFuture<>();
+        ByteBuf old = block(1);
+        CompletableFuture<Void> late = first.write(0, old);
+        client.answer.cancel(false);
+        assertThat(late).isCompletedExceptionally();
+        assertThat(old.refCnt()).isZero();
+        assertThat(contentOf(0)).isEqualTo(2);
+    }
+
+    @Test
+    void aClientIsAskedIfOthersWroteDuringItsHandshake() {
+        Client slow = new Client();
+        first.write(0, block(2)).join();
+        order.connect(disk, slow).write(0, block(1)).join();
+        assertThat(slow.questions).isOne();
+    }
+
+    @Test
+    void aClientThatWritesAloneIsNeverAsked() {
+        first.write(0, block(2)).join();
+        Client alone = new Client();
+        VolumeIo successor = order.connect(disk, alone);
+        for (int i = 0; i < 2 * LatestWrites.KEPT; i++) {
+            successor.discard(0, BLOCK).join();
+        }
+        assertThat(alone.questions).isZero();
     }
 }

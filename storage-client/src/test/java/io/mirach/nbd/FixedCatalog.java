@@ -20,6 +20,7 @@ public final class FixedCatalog implements ExportCatalog {
     private List<DirtyBitmap> bitmaps = List.of();
     private List<DirtyBitmap> unseenBitmaps = List.of();
     private boolean holdingOpens;
+    private ClientPresence newestClient;
     private boolean holdingDescriptions;
     private ErrorCode openFailure = ErrorCode.OK;
     private int opens;
@@ -94,7 +95,14 @@ public final class FixedCatalog implements ExportCatalog {
     }
 
     private synchronized NbdExport hold(AttachedVolume volume) {
-        NbdExport export = new NbdExport(describe(volume), volume, this::left);
+        NbdExport export =
+                new NbdExport(
+                        describe(volume),
+                        client -> {
+                            newestClient = client;
+                            return volume;
+                        },
+                        this::left);
         holds.add(export);
         return export;
     }
@@ -148,5 +156,9 @@ public final class FixedCatalog implements ExportCatalog {
             waitingOpens.clear();
         }
         gates.forEach(gate -> gate.complete(null));
+    }
+
+    synchronized ClientPresence newestClient() {
+        return newestClient;
     }
 }

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;
 import java.net.UnixDomainSocketAddress;
+import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.SocketChannel;
 
@@ -47,7 +48,7 @@ public final class RawClient implements AutoCloseable {
                     channel::shutdownOutput);
         }
         NbdAddress.Tcp tcp = (NbdAddress.Tcp) address;
-        Socket socket = new Socket(tcp.host(), tcp.port());
+        Socket socket = SocketChannel.open(tcp.socketAddress()).socket();
         socket.setSoTimeout(SO_TIMEOUT_MS);
         return new RawClient(
                 socket.getInputStream(), socket.getOutputStream(), socket, socket::shutdownOutput);
@@ -84,6 +85,22 @@ public final class RawClient implements AutoCloseable {
         request(NbdProtocol.CMD_WRITE, cookie, offset, payload.length, payload);
     }
 
+    public void read(long cookie, long offset, int length) throws IOException {
+        request(NbdProtocol.CMD_READ, cookie, offset, length);
+    }
+
+    /** Sends as much of a large write as the socket takes. Only a close may follow. */
+    public void fillSocket() throws IOException {
+        request(NbdProtocol.CMD_WRITE, 0, 0, NbdProtocol.MAX_PAYLOAD_BYTES);
+        SocketChannel channel =
+                connection instanceof Socket tcp ? tcp.getChannel() : (SocketChannel) connection;
+        channel.configureBlocking(false);
+        ByteBuffer payload = ByteBuffer.allocate(64 << 10);
+        while (channel.write(payload) > 0) {
+            payload.clear();
+        }
+    }
+
     /** Reads a reply and returns its cookie. */
     public long reply(int dataBytes) throws IOException {
         assertThat(in.readInt()).isEqualTo(NbdProtocol.SIMPLE_REPLY_MAGIC);
@@ -101,7 +118,7 @@ public final class RawClient implements AutoCloseable {
         close();
     }
 
-    void shutdownOutput() throws IOException {
+    public void shutdownOutput() throws IOException {
         shutdownOutput.run();
     }
 
