@@ -122,10 +122,10 @@ class LayerModelTest {
         }
 
         void write() {
-            write(any(guests));
+            write(any(guests), random.nextInt(3) == 0);
         }
 
-        void write(Guest guest) {
+        void write(Guest guest, boolean zeroes) {
             int extent = random.nextInt(EXTENTS);
             int from = random.nextInt(EXTENT_BYTES);
             int length = 1 + random.nextInt(EXTENT_BYTES - from);
@@ -142,7 +142,7 @@ class LayerModelTest {
                             ++guest.sequences[extent],
                             1,
                             guest.head);
-            if (random.nextInt(3) == 0) {
+            if (zeroes) {
                 guest.model.zero(offset, length);
                 apply(Commands.zero(identity, offset, length));
             } else {
@@ -153,6 +153,12 @@ class LayerModelTest {
                 }
                 guest.model.write(offset, data, keepZeroes);
                 apply(Commands.write(identity, offset, data, keepZeroes));
+            }
+        }
+
+        void writeMuch(Guest guest) {
+            for (int i = 0; i < 3 * EXTENTS; i++) {
+                write(guest, false);
             }
         }
 
@@ -272,6 +278,10 @@ class LayerModelTest {
             if (random.nextInt(10) == 0) {
                 apply(any(sent).copy());
             }
+        }
+
+        Optional<ByteBuf> anyMerge() {
+            return merges.command(first.machine.tables());
         }
 
         /** A command comes into the log for the first time, long after it was planned. */
@@ -512,28 +522,33 @@ class LayerModelTest {
     @MethodSource("seeds")
     void aFlattenedCloneShowsNothingOfItsFormerParent(long seed) {
         try (Run run = new Run(seed)) {
-            for (int i = 0; i < 4 * EXTENTS; i++) {
-                run.write();
-            }
+            run.writeMuch(run.guests.get(0));
             run.seal(run.guests.get(0));
             for (int round = 0; round < 15; round++) {
                 run.cloneOne();
                 Guest clone = run.guests.get(1);
-                run.write(clone);
+                run.writeMuch(clone);
                 run.seal(clone);
+                run.writeMuch(clone);
+                while (!clone.snapshots.isEmpty()) {
+                    run.forget(clone);
+                }
+                for (int i = 0; i < 6; i++) {
+                    run.anyMerge().ifPresent(run.delayed::add);
+                }
                 run.flatten(clone);
-                for (int step = 0; step < 25; step++) {
-                    switch (run.random.nextInt(8)) {
-                        case 0 -> run.forget(clone);
-                        case 1 -> run.mergeLate();
-                        case 2, 3 -> run.merge();
-                        default -> run.write(clone);
+                for (int step = 0; step < 30; step++) {
+                    if (run.random.nextInt(4) == 0) {
+                        run.mergeLate();
+                    } else if (run.first.machine.tables().tiedLayer(clone.volume).isPresent()) {
+                        run.anyMerge().ifPresent(run::logMerge);
+                    } else {
+                        run.write(clone, true);
                     }
                     run.readSlowly();
                     run.requireModels(run.first);
                 }
                 run.drop(clone);
-                run.lagging.follow(run.first);
             }
         }
     }
