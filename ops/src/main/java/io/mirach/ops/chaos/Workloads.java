@@ -7,6 +7,7 @@ import io.mirach.ops.chaos.history.History;
 import io.mirach.ops.chaos.workload.BankWorkload;
 import io.mirach.ops.chaos.workload.FioVerifyWorkload;
 import io.mirach.ops.chaos.workload.JournalWorkload;
+import io.mirach.ops.chaos.workload.ReconnectsWorkload;
 import io.mirach.ops.chaos.workload.SqliteWorkload;
 import io.mirach.ops.chaos.workload.Workload;
 import io.mirach.ops.chaos.workload.registers.RegistersWorkload;
@@ -46,6 +47,11 @@ final class Workloads {
                             JournalWorkload.class,
                             MountedVolume::unavailable,
                             JournalWorkload::new),
+                    new Kind(
+                            "reconnects",
+                            ReconnectsWorkload.class,
+                            Optional::empty,
+                            ReconnectsWorkload::new),
                     new Kind(
                             "fio-verify",
                             FioVerifyWorkload.class,

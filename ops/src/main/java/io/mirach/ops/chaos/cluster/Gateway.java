@@ -2,6 +2,7 @@ package io.mirach.ops.chaos.cluster;
 
 import io.mirach.model.NbdUri;
 import io.mirach.nbd.client.NbdUriParts;
+import io.mirach.raft.LoopbackPorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.StandardProtocolFamily;
@@ -13,8 +14,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A gateway as a process of its own, which offers volumes over NBD by a unix socket. Confined to
- * one thread, except {@link #uri} and {@link #close}.
+ * A gateway as a process of its own, which offers volumes over NBD by a unix socket and TCP.
+ * Confined to one thread, except {@link #uri} and {@link #close}.
  */
 public final class Gateway implements AutoCloseable {
     static final String NAME = "chaos-gateway";
@@ -24,6 +25,7 @@ public final class Gateway implements AutoCloseable {
     private final Path config;
     private final Path log;
     private final Path socket;
+    private final int port = LoopbackPorts.findFree(1);
     private final Path stateDir;
     private volatile Optional<Process> process = Optional.empty();
     // Guarded by this.
@@ -45,12 +47,12 @@ public final class Gateway implements AutoCloseable {
                     """
                     name: %s
                     endpoints: [%s]
-                    listen: ["unix://%s"]
+                    listen: ["unix://%s", "tcp://127.0.0.1:%d"]
                     state-dir: %s
                     auto-attach: true
                     limits: {threads: 4}
                     """
-                            .formatted(NAME, String.join(", ", endpoints), socket, stateDir));
+                            .formatted(NAME, String.join(", ", endpoints), socket, port, stateDir));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -68,6 +70,10 @@ public final class Gateway implements AutoCloseable {
     /** The same as users write it. */
     public String uriText(String export) {
         return NbdUri.ofUnixSocket(socket, export);
+    }
+
+    public NbdUriParts tcpUri(String export) {
+        return new NbdUriParts(Optional.empty(), "127.0.0.1", port, export);
     }
 
     /** Whether somebody can connect. */

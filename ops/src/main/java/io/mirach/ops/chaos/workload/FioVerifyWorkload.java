@@ -20,8 +20,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * fio writes a volume through a gateway, over NBD, while faults strike, and reads it back
- * afterwards: each block has fio's own checksum, place and round. What it writes is not in the
- * history.
+ * afterwards: each block has fio's own checksum, place, round and pass. What it writes is not in
+ * the history.
  */
 public final class FioVerifyWorkload implements Workload {
     private static final String VOLUME = "fio";
@@ -29,8 +29,9 @@ public final class FioVerifyWorkload implements Workload {
     private static final int EXTENT_BYTES = Volume.MIN_EXTENT_BYTES;
     // So that a round takes some seconds, and most faults strike in the middle of one. Large blocks
     // lie in files that are used again once nothing in them counts any more.
-    private static final List<String> SMALL = List.of("--rate=3m");
-    private static final List<String> LARGE = List.of("--rate=24m", "--loops=8");
+    private static final List<String> SMALL = List.of("--bs=4k", "--rate=,3m");
+    private static final List<String> LARGE = List.of("--bs=64k", "--rate=,24m");
+    private static final int LARGE_PASSES = 8;
     private static final int LIMIT_SECONDS = 180;
     private static final int SHOWN_LINES = 5;
 
@@ -68,9 +69,30 @@ public final class FioVerifyWorkload implements Workload {
 
     private void beginRound() {
         round++;
-        List<String> pace = new ArrayList<>(isLarge() ? LARGE : SMALL);
-        pace.add("--do_verify=0");
-        writing = Optional.of(fio(pace));
+        List<String> jobs = new ArrayList<>();
+        for (int pass = 1; pass < passes(); pass++) {
+            // Read back at once: the next pass would hide a write that was lost.
+            jobs.addAll(job(pass, "--do_verify=1"));
+        }
+        jobs.addAll(job(passes(), "--do_verify=0"));
+        writing = Optional.of(fio(jobs));
+    }
+
+    private int passes() {
+        return isLarge() ? LARGE_PASSES : 1;
+    }
+
+    /** One pass over the volume, with bytes and an order of its own. */
+    private List<String> job(int pass, String mode) {
+        int number = round * LARGE_PASSES + pass;
+        return List.of(
+                "--name=pass-" + pass,
+                "--stonewall",
+                "--ioengine=nbd",
+                "--uri=" + gateway.uriText(VOLUME),
+                "--verify_pattern=0x%08x%%o".formatted(number),
+                "--randseed=" + number,
+                mode);
     }
 
     /** Has the round written to its end, reads it back, and begins the next. */
@@ -78,7 +100,7 @@ public final class FioVerifyWorkload implements Workload {
     public void confirmAll() throws InterruptedException {
         gateway.requireAlive();
         awaitEnd(writing.orElseThrow(), "write");
-        writing = Optional.of(fio(List.of("--verify_only=1")));
+        writing = Optional.of(fio(job(passes(), "--verify_only=1")));
         awaitEnd(writing.orElseThrow(), "read back");
         beginRound();
     }
@@ -116,29 +138,24 @@ public final class FioVerifyWorkload implements Workload {
         return round % 2 == 0;
     }
 
-    private Process fio(List<String> further) {
+    private Process fio(List<String> jobs) {
         List<String> command =
                 new ArrayList<>(
                         List.of(
                                 "fio",
-                                "--name=chaos",
                                 // Else a process of its own does the work, and outlives this one.
                                 "--thread",
-                                "--ioengine=nbd",
-                                "--uri=" + gateway.uriText(VOLUME),
                                 "--rw=randwrite",
-                                isLarge() ? "--bs=64k" : "--bs=4k",
                                 "--iodepth=16",
                                 "--size=" + VOLUME_BYTES,
                                 // A checksum alone would pass a block of an earlier round.
                                 "--verify=pattern",
-                                "--verify_pattern=0x%08x%%o".formatted(round),
                                 "--verify_fatal=1",
                                 "--verify_state_save=0",
                                 // Else fio 3.33 writes in the same order whatever the seed.
-                                "--randrepeat=0",
-                                "--randseed=" + round));
-        command.addAll(further);
+                                "--randrepeat=0"));
+        command.addAll(isLarge() ? LARGE : SMALL);
+        command.addAll(jobs);
         try {
             return new ProcessBuilder(command)
                     .directory(folder.toFile())
