@@ -225,6 +225,8 @@ class ClosedClusterIT {
 
         await().atMost(LIMIT).until(guest::output, output -> output.contains("write failed"));
         refused(inHost("nbdinfo", "--size", withTls("far", "host7")));
+        assertThat(mirach("gateway client-cert host7 --dir ~/host7").run(LIMIT))
+                .contains("it has a new one");
     }
 
     private void aGuestInPlainTextHoldsUpTheClosingUnlessForced() {

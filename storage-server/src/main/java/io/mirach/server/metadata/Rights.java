@@ -28,18 +28,18 @@ public final class Rights {
         if (state.security().isEmpty()) {
             return change.apply(state, image);
         }
-        Trust trust = state.security().get().trust();
+        Security security = state.security().get();
         try {
-            // A code is its own proof.
-            Caller caller = change instanceof TrustCommand.Redeem ? sender : asOfNow(sender, trust);
-            for (MetaCommand part : CommandParts.of(change, MetaCommand.class)) {
-                requireAllowed(caller, part, trust, image);
+            MetaTransition done;
+            if (change instanceof TrustCommand.Redeem use) {
+                // A code is its own proof. One from a lower level may have outlived its project.
+                requireProjects(
+                        security.invitation(use.secretDigest(), use.digest(), use.nowMs()).grant(),
+                        image);
+                done = change.apply(state, image);
+            } else {
+                done = ordered(asOfNow(sender, security.trust()), change, state, image);
             }
-            CommandParts.of(change, Grant.class).forEach(grant -> requireProjects(grant, image));
-            MetaTransition done =
-                    caller.role().isTenant()
-                            ? Confinement.apply(caller, change, state, image)
-                            : change.apply(state, image);
             if (change instanceof TrustCommand) {
                 requireNoRevokedKey(done.next().security().orElseThrow());
             }
@@ -47,6 +47,17 @@ public final class Rights {
         } catch (MirachException e) {
             return MetaTransition.refuse(state, e.code(), e.getMessage(), e.remedy());
         }
+    }
+
+    private static MetaTransition ordered(
+            Caller caller, MetaCommand change, MetaState state, ClusterImage image) {
+        for (MetaCommand part : CommandParts.of(change, MetaCommand.class)) {
+            requireAllowed(caller, part, state.security().orElseThrow().trust(), image);
+        }
+        CommandParts.of(change, Grant.class).forEach(grant -> requireProjects(grant, image));
+        return caller.role().isTenant()
+                ? Confinement.apply(caller, change, state, image)
+                : change.apply(state, image);
     }
 
     /** A gateway may have other projects by now. */

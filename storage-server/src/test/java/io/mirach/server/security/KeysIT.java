@@ -89,6 +89,7 @@ class KeysIT {
             everyCertificateExpires(stolen);
             theCaRotatesUnderLoad();
             aNodeThatLostItsStateDirStaysClosedUntilItJoinsAgain();
+            aRevokedNodeJoinsAgainWithANewKey();
             aNodeJoinsWhileAnotherIsAway();
             theAuditLogIsOneChainAndSyslogCatchesUp(syslogPort);
             loginsAndClientFoldersFollowTheOperatorsCas();
@@ -296,6 +297,22 @@ class KeysIT {
                                                 .at(cluster.admin().endpoints().get(0))
                                                 .cluster()))
                 .isEqualTo(ErrorCode.UNAUTHENTICATED);
+    }
+
+    private void aRevokedNodeJoinsAgainWithANewKey() {
+        int leader = cluster.nodes.indexOf(cluster.admin().status().metaLeader().orElseThrow());
+        int node = (leader + 1) % 3;
+        String name = cluster.nodes.name(node);
+        String revoked = trust().keyOf(Role.NODE, name).orElseThrow();
+        AccessClient root = cluster.atSocket(leader);
+        root.revoke("node", name, true);
+
+        cluster.atSocket(node)
+                .joinNode(
+                        new NodeJoinRequest(root.invite(GrantRequest.of(Role.NODE, name)).code()));
+
+        cluster.nodes.awaitHealthy();
+        assertThat(trust().keyOf(Role.NODE, name)).get().isNotEqualTo(revoked);
     }
 
     private void aNodeJoinsWhileAnotherIsAway() throws Exception {

@@ -361,6 +361,25 @@ class PermissionsIT {
     }
 
     @Test
+    void randomTenantsReachWhatIsTheirsAndNothingElse() throws Exception {
+        long seed = Long.getLong("mirach.seed", 1);
+        System.out.println("random tenants: -Dmirach.seed=" + seed);
+        new RandomTenants(cluster, seed).run(Integer.getInteger("mirach.rounds", 9));
+    }
+
+    @Test
+    void aGatewayThatNeverStartedIsRemovedAndJoinsAgainWithANewKey() {
+        Credentials first = cluster.gateway("unstarted");
+
+        cluster.admin().removeGateway("unstarted", false);
+        Credentials second = cluster.gateway("unstarted");
+
+        assertThat(codeOf(new AccessClient(cluster.as(second))::authority)).isEqualTo(ErrorCode.OK);
+        assertThat(codeOf(new AccessClient(cluster.as(first))::authority))
+                .isEqualTo(ErrorCode.UNAUTHENTICATED);
+    }
+
+    @Test
     void halfOpenHandshakesEndAndKeepNobodyOut() throws Exception {
         create(cluster.admin(), "busy", VolumeLabels.DEFAULT_PROJECT);
         Credentials key = cluster.gateway("late", VolumeLabels.DEFAULT_PROJECT);

@@ -6,6 +6,7 @@ import io.mirach.admin.ResizeRequest;
 import io.mirach.admin.ScheduleRequest;
 import io.mirach.admin.VolumeSettings;
 import io.mirach.admin.VolumeView;
+import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
@@ -152,6 +153,11 @@ public final class VolumeAdmin {
         settings.limits()
                 .ifPresent(limits -> changes.add(new VolumeCommand.SetIoLimits(id, limits)));
         leader.changeAll(changes);
+        if (settings.labels().flatMap(VolumeLabels.Change::project).isPresent()) {
+            // Those who lost the volume by the move are fenced before the answer.
+            leader.settled(
+                    now -> now.accessTo(id).attachments().stream().allMatch(Attachment::held));
+        }
         return view(leader, leader.image(), id);
     }
 

@@ -1,0 +1,157 @@
+package io.mirach.server.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mirach.client.routing.ClusterRouting;
+import io.mirach.client.routing.RoutingConfig;
+import io.mirach.client.transport.EventLoops;
+import io.mirach.client.transport.NodeConnections;
+import io.mirach.client.transport.TransportConfig;
+import io.mirach.model.Attachment;
+import io.mirach.model.ClusterLevel;
+import io.mirach.model.Epoch;
+import io.mirach.model.VolumeId;
+import io.mirach.model.trust.Caller;
+import io.mirach.model.trust.Grant;
+import io.mirach.model.trust.Role;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.FutureFailure;
+import io.mirach.protocol.JsonBody;
+import io.mirach.protocol.MirachException;
+import io.mirach.protocol.Opcode;
+import io.mirach.protocol.cluster.AttachRequest;
+import io.mirach.protocol.cluster.DetachRequest;
+import io.mirach.server.metadata.AllOf;
+import io.mirach.server.metadata.CheckedOrder;
+import io.mirach.server.metadata.DirectMetaLog;
+import io.mirach.server.metadata.MetaCommand;
+import io.mirach.server.metadata.MetaFixtures;
+import io.mirach.server.metadata.MetaState;
+import io.mirach.server.metadata.TrustCommand;
+import io.mirach.server.metadata.VolumeCommand;
+import io.mirach.server.transport.RequestHandler;
+import io.netty.buffer.ByteBufAllocator;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** What the meta leader logs and notes of native requests, at level 3. */
+class NativeRightsTest {
+    private static final VolumeId VM = new VolumeId(1);
+    private static final Grant GRANT = new Grant(Role.GATEWAY, "hv", List.of(), List.of(), 0);
+    private static final Caller GATEWAY = Caller.of("key", GRANT, "");
+
+    private final EventLoops loops = EventLoops.start("test", 1);
+    private final NodeConnections connections =
+            new NodeConnections(loops, TransportConfig.DEFAULT, "test", Optional::empty);
+    private final DirectMetaLog log =
+            new DirectMetaLog(MetaFixtures.secured(ClusterLevel.TRUST, false), this::reached);
+    private final ClusterMap map = new ClusterMap(log.state().image().orElseThrow(), loops.next());
+    private final MetaGroup meta =
+            new MetaGroup(
+                    () -> Optional.of(log),
+                    new ClusterRouting(
+                            map::image, connections, loops.next(), RoutingConfig.DEFAULT));
+    private final List<String> noted = new ArrayList<>();
+    private final Map<Opcode, RequestHandler> handlers =
+            new ClusterService(
+                            MetaFixtures.node(1),
+                            map,
+                            meta,
+                            new NodeObservations(() -> 0, () -> 3),
+                            new AttachmentTerms(Duration.ofSeconds(30), () -> 0),
+                            Clock.systemUTC())
+                    .handlers((caller, action, code) -> noted.add(action));
+
+    private void reached(MetaState state) {
+        meta.reached(state);
+        map.publish(state.image().orElseThrow());
+    }
+
+    @BeforeEach
+    void start() {
+        log.log(MetaFixtures.create("vm")).orThrow();
+        log.log(new VolumeCommand.VolumeOpened(VM)).orThrow();
+        log.log(new TrustCommand.AddToken("key", GRANT, 1)).orThrow();
+        log.logged.clear();
+    }
+
+    @AfterEach
+    void end() {
+        connections.close();
+        loops.close();
+    }
+
+    private ErrorCode ask(Caller caller, Opcode opcode, Object request) {
+        try {
+            handlers.get(opcode)
+                    .handle(caller, JsonBody.encode(request, ByteBufAllocator.DEFAULT))
+                    .join()
+                    .release();
+            return ErrorCode.OK;
+        } catch (MirachException | CompletionException e) {
+            return FutureFailure.named(e).code();
+        }
+    }
+
+    @Test
+    void aDetachOfAnEpochToComeIsNotLogged() {
+        assertThat(ask(GATEWAY, Opcode.DETACH, new DetachRequest(VM, new Epoch(1), "guess")))
+                .isEqualTo(ErrorCode.OK);
+        assertThat(log.logged).isEmpty();
+    }
+
+    @Test
+    void refusalsAreNoted() {
+        log.log(MetaFixtures.attach(1, "other", "proof")).orThrow();
+
+        assertThat(ask(GATEWAY, Opcode.DETACH, new DetachRequest(VM, new Epoch(1), "guess")))
+                .isEqualTo(ErrorCode.NOT_ATTACHED);
+        assertThat(ask(GATEWAY, Opcode.ATTACH, attachAs("hv"))).isEqualTo(ErrorCode.NO_SUCH_VOLUME);
+        assertThat(ask(GATEWAY, Opcode.ATTACH, attachAs("other"))).isEqualTo(ErrorCode.FORBIDDEN);
+
+        assertThat(noted)
+                .containsExactly(
+                        "DETACH " + new Epoch(1) + " of " + VM, "ATTACH vm", "ATTACH other");
+    }
+
+    private static AttachRequest attachAs(String holder) {
+        return new AttachRequest(
+                "vm", Attachment.Mode.READ_WRITE, holder, "host", "secret", false, 0);
+    }
+
+    @Test
+    void aChangeWithoutAKeyIsRecordedAndInNobodyElsesName() {
+        Caller anyone = Caller.anyone("10.0.0.9");
+        MetaCommand change = MetaFixtures.create("other");
+        MetaCommand asRoot =
+                new AllOf(List.of(CheckedOrder.by(Caller.local("root", ""), "", change, 1)));
+
+        assertThat(ask(anyone, Opcode.META_CHANGE, asRoot)).isEqualTo(ErrorCode.FORBIDDEN);
+        assertThat(ask(anyone, Opcode.META_CHANGE, change)).isEqualTo(ErrorCode.OK);
+
+        assertThat(noted).containsExactly("META_CHANGE");
+        assertThat(log.state().audit().after(0))
+                .extracting(record -> record.event().address())
+                .containsExactly("10.0.0.9");
+    }
+
+    @Test
+    void aRevokedGatewayLosesItsVolumesByCommandsOfThatLevel() {
+        log.log(MetaFixtures.attach(1, "hv", "proof")).orThrow();
+
+        meta.order(Caller.local("root", ""), "revoke", new TrustCommand.Revoke("gateway", "hv"), 1)
+                .join()
+                .orThrow();
+
+        assertThat(map.image().accessTo(VM).held()).isEmpty();
+        assertThat(log.state().security().orElseThrow().revoked()).isEmpty();
+    }
+}

@@ -1,0 +1,229 @@
+package io.mirach.server.metadata;
+
+import static io.mirach.server.metadata.Tenancy.ROOT;
+import static io.mirach.server.metadata.Tenancy.attach;
+import static io.mirach.server.metadata.Tenancy.create;
+import static io.mirach.server.metadata.Tenancy.export;
+import static io.mirach.server.metadata.Tenancy.grant;
+import static io.mirach.server.metadata.Tenancy.invite;
+import static io.mirach.server.metadata.Tenancy.move;
+import static io.mirach.server.metadata.Tenancy.project;
+import static io.mirach.server.metadata.Tenancy.redeem;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import io.mirach.model.VolumeAccess;
+import io.mirach.model.VolumeId;
+import io.mirach.model.trust.Caller;
+import io.mirach.model.trust.Grant;
+import io.mirach.model.trust.Role;
+import io.mirach.model.trust.Sha256;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What ends with a right, and what goes on. */
+class RightsTest {
+    private static final VolumeId VM = new VolumeId(1);
+
+    private final Tenancy cluster = new Tenancy();
+    private int codes;
+
+    @BeforeEach
+    void start() {
+        asRoot(project("red"), project("blue"), create("vm", "red"));
+    }
+
+    private void asRoot(MetaCommand... commands) {
+        for (MetaCommand command : commands) {
+            cluster.order(ROOT, command).orThrow();
+        }
+        cluster.settle();
+    }
+
+    private Caller join(String key, Grant grant) {
+        String code = "code" + codes++;
+        Caller caller = Caller.of(Sha256.ofText(key), grant, "");
+        asRoot(invite(code, grant));
+        cluster.order(caller, redeem(code, caller)).orThrow();
+        return caller;
+    }
+
+    private Caller serving(Caller orderer, String... projects) {
+        Caller gateway = join("key", grant(Role.GATEWAY, "hv", projects));
+        asRoot(new NodeCommand.AddGateway(MetaFixtures.gateway("hv")));
+        cluster.order(orderer, export(VM, "hv")).orThrow();
+        cluster.order(gateway, attach(VM, gateway)).orThrow();
+        cluster.settle();
+        return gateway;
+    }
+
+    private VolumeAccess access() {
+        return cluster.image().accessTo(VM);
+    }
+
+    @Test
+    void aMoveFencesTheFormerProjectsGatewayInTheSameVersion() {
+        Caller gateway = serving(ROOT, "red");
+        long version = cluster.image().version();
+
+        assertThat(cluster.order(ROOT, move(VM, "blue")).mapVersion()).isEqualTo(version + 1);
+
+        assertThat(access().held()).isEmpty();
+        assertThat(access().admitted()).isFalse();
+        cluster.settle();
+        assertThat(cluster.order(gateway, attach(VM, gateway)).code())
+                .isEqualTo(ErrorCode.NO_SUCH_VOLUME);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"*", "blue", "default"})
+    void anOperatorsOrderOutlivesAMoveThatTakesNothingFromItsGateway(String project) {
+        serving(ROOT, project);
+        VolumeAccess before = access();
+
+        asRoot(move(VM, "blue"));
+
+        assertThat(access()).isEqualTo(before);
+    }
+
+    @Test
+    void aTenantsOrderAtASharedGatewayOutlivesItsUserButNotAMove() {
+        serving(join("token", grant(Role.PROJECT_USER, "rita", "red")), "*");
+
+        asRoot(new TrustCommand.Revoke("user", "rita"));
+        assertThat(access().held()).hasSize(1);
+
+        asRoot(move(VM, "blue"));
+        assertThat(access().unused()).isTrue();
+    }
+
+    @Test
+    void aNewKeyKeepsAGatewaysOrdersUnlessItsProjectsChangeToo() {
+        serving(ROOT);
+
+        join("key", grant(Role.GATEWAY, "hv", "default"));
+        assertThat(access().held()).hasSize(1);
+
+        join("second", grant(Role.GATEWAY, "hv", "default"));
+        assertThat(access().held()).isEmpty();
+        assertThat(access().exports()).hasSize(1);
+
+        join("third", grant(Role.GATEWAY, "hv", "blue"));
+        assertThat(access().exports()).isEmpty();
+    }
+
+    @Test
+    void anOrderToARevokedGatewayDoesNotReachAnotherProjectsOfThatName() {
+        serving(ROOT, "red");
+        asRoot(new TrustCommand.Revoke("gateway", "hv"), export(VM, "hv"));
+
+        join("second", grant(Role.GATEWAY, "hv", "blue"));
+
+        assertThat(access().unused()).isTrue();
+    }
+
+    @Test
+    void anEvictedGatewayLosesAllInOneEntry() {
+        Caller gateway = serving(ROOT, "red");
+
+        asRoot(new NodeCommand.EvictGateway("hv", "lost"));
+
+        assertThat(access().unused()).isTrue();
+        assertThat(cluster.image().gateways()).isEmpty();
+        assertThat(cluster.order(gateway, attach(VM, gateway)).code())
+                .isEqualTo(ErrorCode.UNAUTHENTICATED);
+    }
+
+    @Test
+    void aRevokedClientLeavesItsAudiencesAndItsKeyStaysOut() {
+        serving(ROOT);
+        asRoot(
+                new TrustCommand.AddClient("1", "one", false, 1),
+                new TrustCommand.AddClient("2", "two", false, 1),
+                export(VM, "hv", "one", "two"));
+
+        asRoot(
+                new TrustCommand.Revoke("client", "one"),
+                new TrustCommand.AddClient("3", "two", true, 1));
+        assertThat(access().exports().get(0).audience().orElseThrow().clients())
+                .containsExactly("two");
+
+        asRoot(new TrustCommand.Revoke("client", "two"));
+        assertThat(access().unused()).isTrue();
+        assertThat(cluster.order(ROOT, export(VM, "hv", "two")).code())
+                .isEqualTo(ErrorCode.NO_SUCH_ACCESS);
+        cluster.restart();
+        for (String key : List.of("1", "2", "3")) {
+            assertThat(
+                            cluster.order(ROOT, new TrustCommand.AddClient(key, "other", false, 1))
+                                    .code())
+                    .isEqualTo(ErrorCode.FORBIDDEN);
+        }
+    }
+
+    @Test
+    void aCodeThatOutlivedItsProjectAtALowerLevelGivesNothing() {
+        Grant grant = grant(Role.PROJECT_USER, "gus", "green");
+        Caller user = Caller.of("token", grant, "");
+        cluster.state = MetaTransition.apply(cluster.state, invite("old", grant)).next();
+
+        assertThat(cluster.order(user, redeem("old", user)).code())
+                .isEqualTo(ErrorCode.NO_SUCH_PROJECT);
+        asRoot(project("green"));
+        assertThat(cluster.order(user, redeem("old", user)).code())
+                .isEqualTo(ErrorCode.UNAUTHENTICATED);
+    }
+
+    @Test
+    void aRefusalNamesNoCloneOfAnotherProject() {
+        Caller tenant = join("token", grant(Role.PROJECT_USER, "rita", "red"));
+        long snapshot = cluster.order(tenant, new SnapshotCommand.CreateSnapshot(VM, "s", 1)).id();
+        asRoot(
+                new SnapshotCommand.LayerSealed(VM, snapshot),
+                new VolumeCommand.CloneVolume(VM, snapshot, false, "secret", 1 << 20, 1),
+                move(new VolumeId(2), "blue"));
+
+        MetaReply refusal =
+                cluster.order(tenant, new SnapshotCommand.DeleteSnapshot(VM, snapshot, 1));
+
+        assertThat(refusal.code()).isEqualTo(ErrorCode.HAS_CLONES);
+        assertThat(refusal.toString()).doesNotContain("secret");
+    }
+
+    @Test
+    void noKindOfCommandLetsATenantTouchAnotherProjectsVolume() {
+        serving(ROOT);
+        Caller tenant = join("token", grant(Role.PROJECT_ADMIN, "ben", "blue"));
+        RandomCommands commands = new RandomCommands(new Random(1), 0);
+        for (JsonSubTypes.Type kind : RandomCommands.kinds()) {
+            for (int round = 0; round < 20; round++) {
+                MetaCommand command;
+                try {
+                    command = MetaCommandCodec.read(commands.next(kind));
+                } catch (MirachException malformed) {
+                    continue;
+                }
+                MetaState next =
+                        Rights.apply(tenant, command, cluster.state, cluster.image()).next();
+                assertThat(next.image().orElseThrow().volumesChangedSince(cluster.image()))
+                        .as("%s", command)
+                        .isEmpty();
+            }
+        }
+    }
+
+    @Test
+    void commandsOfLowerLevelsHaveNoNewField() {
+        assertThat(MetaCommandCodec.describe(export(VM, "hv"))).doesNotContain("tenant");
+        assertThat(
+                        MetaCommandCodec.describe(
+                                new TrustCommand.Secure(cluster.state.security().orElseThrow())))
+                .doesNotContain("revoked");
+    }
+}
