@@ -78,16 +78,14 @@ final class AuditCommands {
             long fromMs =
                     since.map(text -> nowMs() - TimeSpan.parse("--since", text).toMillis())
                             .orElse(Long.MIN_VALUE);
-            return new AccessClient(client)
+            // A copy stands where its event happened, and once: it may be made between two pages.
+            Map<Long, AuditRecord> chosen = new TreeMap<>();
+            new AccessClient(client)
                     .audit()
-                    .map(
-                            page ->
-                                    page.stream()
-                                            .filter(
-                                                    record ->
-                                                            record.event().timeMs() >= fromMs
-                                                                    && isChosen(record.event()))
-                                            .toList());
+                    .flatMap(List::stream)
+                    .filter(record -> record.event().timeMs() >= fromMs && isChosen(record.event()))
+                    .forEach(record -> chosen.put(record.firstNumber(), record));
+            return Stream.of(List.copyOf(chosen.values()));
         }
 
         private boolean isChosen(AuditEvent event) {

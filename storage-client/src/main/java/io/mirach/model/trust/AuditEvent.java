@@ -23,7 +23,8 @@ public record AuditEvent(
         String target,
         String project,
         String outcome) {
-    private static final int MAX_CHARS = 256;
+    /** Longer texts are cut off. */
+    public static final int MAX_CHARS = 256;
 
     public AuditEvent {
         Objects.requireNonNull(role, "role");

@@ -1,5 +1,6 @@
 package io.mirach.model.trust;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.Optional;
 
 /**
@@ -7,9 +8,34 @@ import java.util.Optional;
  *
  * @param number from 1, without gaps
  * @param previous the hash of the record before; empty for the first
- * @param hash of all other fields; see {@link #isIntact}
+ * @param hash of the fields before it; see {@link #isIntact}
+ * @param copy present if this repeats a record that left the log, to keep its event
  */
-public record AuditRecord(long number, AuditEvent event, String previous, String hash) {
+public record AuditRecord(
+        long number,
+        AuditEvent event,
+        String previous,
+        String hash,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Copy> copy) {
+    /**
+     * @param of the number of the event's first record
+     * @param projectRemoved whether the event's project is gone, so that its name may be another's
+     */
+    public record Copy(long of, boolean projectRemoved) {}
+
+    public AuditRecord(long number, AuditEvent event, String previous, String hash) {
+        this(number, event, previous, hash, Optional.empty());
+    }
+
+    /** The number of the event's first record: the order in which things happened. */
+    public long firstNumber() {
+        return copy.map(Copy::of).orElse(number);
+    }
+
+    public AuditRecord as(Copy repeated) {
+        return new AuditRecord(number, event, previous, hash, Optional.of(repeated));
+    }
+
     public static AuditRecord after(Optional<AuditRecord> last, AuditEvent event) {
         long number = last.map(AuditRecord::number).orElse(0L) + 1;
         String previous = last.map(AuditRecord::hash).orElse("");

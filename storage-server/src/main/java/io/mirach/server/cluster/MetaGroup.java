@@ -108,6 +108,11 @@ public final class MetaGroup {
      * UNSUPPORTED_VERSION if it is of a level that is not in force.
      */
     public CompletableFuture<MetaReply> propose(MetaCommand command) {
+        // Its sender may be no member, and then does not know the level in force.
+        if (command instanceof AuditCommand.Noted noted
+                && state.level().inForce() >= ClusterLevel.CHECKS_AT_APPLY) {
+            return log(new AuditCommand.Refused(noted.events(), noted.kept()));
+        }
         if (command.level() <= state.level().inForce()) {
             return log(command);
         }

@@ -159,7 +159,7 @@ public final class Upgrade {
      * Begins a raise, unless one is under way or none is needed. Fails with CONFLICT while there
      * are obstacles.
      */
-    public CompletableFuture<?> begin() {
+    public CompletableFuture<?> begin(ClusterService.Orders orders) {
         ClusterImage image = map.image();
         UpgradeView view = view(image);
         view.requireReady();
@@ -167,7 +167,7 @@ public final class Upgrade {
             return CompletableFuture.completedFuture(null);
         }
         LOG.info("raising the cluster to level {}", ClusterLevel.NEWEST);
-        return meta.propose(
+        return orders.apply(
                         new LevelCommand.Raising(
                                 ClusterLevel.NEWEST, LevelCommand.dataDirs(image.nodes().values())))
                 .thenApply(MetaReply::orThrow);

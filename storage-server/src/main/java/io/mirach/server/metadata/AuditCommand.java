@@ -102,6 +102,19 @@ public sealed interface AuditCommand extends MetaCommand {
         }
     }
 
+    /** What the leader logs in place of {@link Noted}, from level 4 on. */
+    record Refused(List<AuditEvent> events, int kept) implements AuditCommand {
+        @Override
+        public int level() {
+            return ClusterLevel.CHECKS_AT_APPLY;
+        }
+
+        @Override
+        public MetaTransition apply(MetaState state, ClusterImage image) {
+            return MetaTransition.unchanged(AuditEvents.append(state, events, kept));
+        }
+    }
+
     /** Syslog has the records up to that one. */
     record Delivered(long number) implements AuditCommand {
         @Override
@@ -109,8 +122,7 @@ public sealed interface AuditCommand extends MetaCommand {
             AuditLog log = state.audit();
             return MetaTransition.unchanged(
                     state.with(
-                            new AuditLog(
-                                    log.records(),
+                            log.deliveredUpTo(
                                     Math.max(log.delivered(), Math.min(number, log.newest())))));
         }
     }

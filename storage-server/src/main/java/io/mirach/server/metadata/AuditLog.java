@@ -1,24 +1,69 @@
 package io.mirach.server.metadata;
 
+import io.mirach.model.VolumeLabels;
 import io.mirach.model.trust.AuditEvent;
 import io.mirach.model.trust.AuditHead;
 import io.mirach.model.trust.AuditRecord;
+import io.mirach.protocol.ErrorCode;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.pcollections.TreePMap;
 
-/**
- * The newest records of the audit log. Immutable; versions share their records.
- *
- * @param records by number
- * @param delivered the number of the last record that syslog has taken
- */
-public record AuditLog(TreePMap<Long, AuditRecord> records, long delivered) {
-    /** Members keep them on the heap, 30 MB at most. Syslog is the archive. */
+/** The newest records of the audit log. Immutable; versions share their records. */
+public final class AuditLog {
+    /** Members keep them on the heap, about 40 MB. Syslog is the archive. */
     public static final int KEPT = 50_000;
 
-    public static final AuditLog EMPTY = new AuditLog(TreePMap.empty(), 0);
+    public static final AuditLog EMPTY =
+            new AuditLog(TreePMap.empty(), 0, AuditShares.NONE, TreePMap.empty());
+
+    // For each new event. While a long run of records is copied, the log is up to a tenth longer.
+    private static final int MAX_STEPS = 8;
+    // Read from the detail, since records of level 3 have nothing else.
+    private static final Pattern REMOVAL =
+            Pattern.compile("\\{\"command\":\"remove-project\",\"name\":\"([^\"]+)\".*");
+
+    private final TreePMap<Long, AuditRecord> records;
+    private final long delivered;
+    private final AuditShares shares;
+    // The newest of the records that removed a project, by its name.
+    private final TreePMap<String, AuditRecord> removals;
+
+    private AuditLog(
+            TreePMap<Long, AuditRecord> records,
+            long delivered,
+            AuditShares shares,
+            TreePMap<String, AuditRecord> removals) {
+        this.records = records;
+        this.delivered = delivered;
+        this.shares = shares;
+        this.removals = removals;
+    }
+
+    /** Of stored records, by number. */
+    static AuditLog of(TreePMap<Long, AuditRecord> records, long delivered) {
+        AuditLog log = EMPTY.deliveredUpTo(delivered);
+        for (AuditRecord record : records.values()) {
+            log = log.plus(record);
+        }
+        return log;
+    }
+
+    TreePMap<Long, AuditRecord> records() {
+        return records;
+    }
+
+    /** The number of the last record that syslog has taken. */
+    public long delivered() {
+        return delivered;
+    }
+
+    AuditLog deliveredUpTo(long number) {
+        return new AuditLog(records, number, shares, removals);
+    }
 
     /** 0 without records. */
     public long newest() {
@@ -38,16 +83,95 @@ public record AuditLog(TreePMap<Long, AuditRecord> records, long delivered) {
                 .mapToObj(records::get);
     }
 
+    /** Those of the project that has this name now. */
+    public Stream<AuditRecord> ofProject(String project) {
+        return after(0).filter(
+                        record ->
+                                record.event().project().equals(project)
+                                        && !isOfRemovedProject(record));
+    }
+
+    private boolean isOfRemovedProject(AuditRecord record) {
+        AuditRecord removal = removals.get(record.event().project());
+        return record.copy().filter(AuditRecord.Copy::projectRemoved).isPresent()
+                || (removal != null && record.number() < removal.number())
+                || isLate(record.event());
+    }
+
+    /** A refusal is logged a while after it happened. Its project may have been removed since. */
+    boolean isLate(AuditEvent event) {
+        AuditRecord removal = removals.get(event.project());
+        return removal != null && isRefusal(event) && event.timeMs() <= removal.event().timeMs();
+    }
+
+    static boolean isRefusal(AuditEvent event) {
+        return !event.outcome().equals(ErrorCode.OK.name());
+    }
+
     /**
+     * As level 3 appends.
+     *
      * @param kept how many stay; the oldest go
      */
     AuditLog with(AuditEvent event, int kept) {
-        AuditRecord record = AuditRecord.after(Optional.ofNullable(records.get(newest())), event);
-        TreePMap<Long, AuditRecord> next = records.plus(record.number(), record);
-        while (next.size() > Math.max(1, kept)) {
-            next = next.minusFirstEntry();
+        AuditLog log = plus(next(event));
+        while (log.records.size() > Math.max(1, kept)) {
+            log = log.withoutOldest();
         }
-        return new AuditLog(next, delivered);
+        return log;
+    }
+
+    /**
+     * As level 4 appends. The oldest records go too, but one that its caller's {@link AuditShares
+     * share} covers is appended again. Dropping records from the middle instead would leave gaps,
+     * which nobody could tell from a forger's.
+     */
+    AuditLog withinShares(AuditEvent event, int kept) {
+        AuditLog log = plus(next(event));
+        for (int step = 0; step < MAX_STEPS && log.records.size() > Math.max(1, kept); step++) {
+            AuditRecord oldest = log.records.get(log.oldest());
+            AuditLog rest = log.withoutOldest();
+            log = log.shares.covers(oldest, kept) ? rest.plus(log.copyOf(oldest)) : rest;
+        }
+        return log;
+    }
+
+    private AuditRecord copyOf(AuditRecord record) {
+        return next(record.event())
+                .as(new AuditRecord.Copy(record.firstNumber(), isOfRemovedProject(record)));
+    }
+
+    private AuditRecord next(AuditEvent event) {
+        return AuditRecord.after(Optional.ofNullable(records.get(newest())), event);
+    }
+
+    private AuditLog plus(AuditRecord record) {
+        return new AuditLog(
+                records.plus(record.number(), record),
+                delivered,
+                shares.with(record),
+                removedBy(record).map(project -> removals.plus(project, record)).orElse(removals));
+    }
+
+    private AuditLog withoutOldest() {
+        AuditRecord record = records.get(oldest());
+        return new AuditLog(
+                records.minusFirstEntry(),
+                delivered,
+                shares.without(record),
+                removedBy(record)
+                        .filter(project -> record.equals(removals.get(project)))
+                        .map(removals::minus)
+                        .orElse(removals));
+    }
+
+    /** Removing the default project only lifts its quota. */
+    private static Optional<String> removedBy(AuditRecord record) {
+        Matcher detail = REMOVAL.matcher(record.event().detail());
+        return record.copy().isEmpty() && !isRefusal(record.event()) && detail.matches()
+                ? Optional.of(detail.group(1))
+                        .filter(name -> !name.equals(VolumeLabels.DEFAULT_PROJECT))
+                : Optional.empty();
     }
 
     /** A record says all about those before it, so this compares none. */

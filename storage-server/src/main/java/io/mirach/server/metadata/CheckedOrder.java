@@ -2,15 +2,12 @@ package io.mirach.server.metadata;
 
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
-import io.mirach.model.Volume;
 import io.mirach.model.trust.AuditEvent;
 import io.mirach.model.trust.Caller;
-import java.util.List;
-import java.util.stream.Collectors;
 
 /**
  * A change that somebody ordered. One entry checks the caller's {@link Rights}, makes the change
- * and appends its audit record.
+ * and appends its audit records.
  *
  * @param event without target and outcome
  * @param kept see {@link AuditLog#KEPT}
@@ -32,28 +29,9 @@ public record CheckedOrder(Caller caller, AuditEvent event, int kept, MetaComman
 
     @Override
     public MetaTransition apply(MetaState state, ClusterImage image) {
-        return recorded(image, Rights.apply(caller, change, state, image));
-    }
-
-    private MetaTransition recorded(ClusterImage before, MetaTransition done) {
-        ClusterImage after = done.next().image().orElseThrow();
-        List<Volume> changed =
-                after.volumesChangedSince(before).stream()
-                        .flatMap(
-                                id ->
-                                        before
-                                                .volumes()
-                                                .find(id)
-                                                .or(() -> after.volumes().find(id))
-                                                .stream())
-                        .toList();
-        List<String> projects = changed.stream().map(Volume::project).distinct().toList();
-        AuditEvent ended =
-                event.ended(
-                        changed.stream().map(Volume::name).collect(Collectors.joining(",")),
-                        projects.size() == 1 ? projects.get(0) : event.project(),
-                        done.reply().code().name());
+        MetaTransition done = Rights.apply(caller, change, state, image);
         return new MetaTransition(
-                done.next().with(done.next().audit().with(ended, kept)), done.reply());
+                AuditEvents.append(done.next(), AuditEvents.of(event, state, done), kept),
+                done.reply());
     }
 }

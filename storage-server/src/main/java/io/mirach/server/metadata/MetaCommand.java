@@ -101,6 +101,7 @@ import io.mirach.model.ClusterImage;
     @JsonSubTypes.Type(value = AuditCommand.Ordered.class, name = "ordered"),
     @JsonSubTypes.Type(value = CheckedOrder.class, name = "checked-order"),
     @JsonSubTypes.Type(value = AuditCommand.Noted.class, name = "noted"),
+    @JsonSubTypes.Type(value = AuditCommand.Refused.class, name = "refused"),
     @JsonSubTypes.Type(value = AuditCommand.Delivered.class, name = "audit-delivered")
 })
 public sealed interface MetaCommand

@@ -100,6 +100,6 @@ final class SecurityRecords {
     }
 
     AuditLog audit() {
-        return new AuditLog(audit, delivered);
+        return AuditLog.of(audit, delivered);
     }
 }

@@ -3,7 +3,6 @@ package io.mirach.server.node;
 import io.mirach.client.TrustFollower;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.trust.AuditEvent;
 import io.mirach.protocol.Opcode;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.metadata.AuditCommand;
@@ -18,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
@@ -92,10 +92,14 @@ final class SecurityServices implements AutoCloseable {
     }
 
     private void logRefusals() {
-        List<AuditEvent> events = own.refusals().tick();
-        if (!events.isEmpty() && own.keyring().trust().isPresent()) {
-            meta.change(new AuditCommand.Noted(events, AuditLog.KEPT), NOTE_DEADLINE);
-        }
+        own.refusals()
+                .sendDue(
+                        events ->
+                                own.keyring().trust().isEmpty()
+                                        ? CompletableFuture.completedFuture(null)
+                                        : meta.change(
+                                                new AuditCommand.Noted(events, AuditLog.KEPT),
+                                                NOTE_DEADLINE));
     }
 
     @Override

@@ -96,7 +96,7 @@ class UpgradeTest {
         beat(0, 1);
         observations.heard(
                 new NodeHeartbeat(MetaFixtures.node(2), List.of(), List.of(), List.of()));
-        assertThatThrownBy(upgrade::begin)
+        assertThatThrownBy(() -> upgrade.begin(meta::propose))
                 .hasMessageContaining("node node-2 runs an older release; node node-3 is down");
         assertThat(log.logged).isEmpty();
     }
@@ -108,12 +108,12 @@ class UpgradeTest {
         assertThat(upgrade.view().obstacles())
                 .containsExactly("gateway gw1 has not been heard yet");
         upgrade.admit("gw1", OLD);
-        assertThatThrownBy(upgrade::begin)
+        assertThatThrownBy(() -> upgrade.begin(meta::propose))
                 .hasMessageContaining("gateway gw1 runs an older release");
 
         nanos += Duration.ofMillis(NodeObservations.GATEWAY_DOWN_MS + 1).toNanos();
         beat(0, 1, 2, 3);
-        upgrade.begin().join();
+        upgrade.begin(meta::propose).join();
         assertThatThrownBy(() -> upgrade.admit("gw1", OLD)).hasMessageContaining("needs level 4");
         upgrade.admit("gw1", ClusterLevel.TOLD);
     }
@@ -122,8 +122,8 @@ class UpgradeTest {
     void newCommandsAreLoggedOnlyOnceAllNodesHaveNotedTheLevel() {
         MetaCommand newer = new NodeCommand.RemoveGateway("gw1");
         beat(0, 1, 2, 3);
-        upgrade.begin().join();
-        upgrade.begin().join();
+        upgrade.begin(meta::propose).join();
+        upgrade.begin(meta::propose).join();
         beat(ClusterLevel.NEWEST, 1, 2);
         assertThat(upgrade.view().summary())
                 .isEqualTo("0, being raised to 4: node node-3 has yet to confirm");

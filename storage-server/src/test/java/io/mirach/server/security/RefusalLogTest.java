@@ -6,8 +6,10 @@ import io.mirach.model.trust.AuditEvent;
 import io.mirach.model.trust.Caller;
 import io.mirach.model.trust.Role;
 import io.mirach.protocol.ErrorCode;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class RefusalLogTest {
@@ -52,5 +54,33 @@ class RefusalLogTest {
                                 "",
                                 "FORBIDDEN"));
         assertThat(log.tick()).isEmpty();
+    }
+
+    private static Caller viewer(String name) {
+        return new Caller(Role.VIEWER, name, List.of(), name, "10.0.0.2");
+    }
+
+    @Test
+    void noRefusalHidesBehindThoseOfOthersOrOfAnotherKind() {
+        for (int i = 0; i < 100; i++) {
+            log.refused(viewer("user" + i), "GET /", ErrorCode.FORBIDDEN);
+            log.refused(viewer("vera"), "GET /" + i, ErrorCode.NO_SUCH_VOLUME);
+        }
+        log.refused(viewer("vera"), "DELETE /", ErrorCode.FORBIDDEN);
+        assertThat(log.tick())
+                .hasSize(110)
+                .anyMatch(event -> event.actor().equals("user99"))
+                .anyMatch(event -> event.action().equals("DELETE /"));
+    }
+
+    @Test
+    void refusalsWaitUntilTheLogTakesThem() {
+        log.refused(viewer("vera"), "GET /", ErrorCode.FORBIDDEN);
+        log.sendDue(events -> CompletableFuture.failedFuture(new IOException("no leader")));
+        List<AuditEvent> taken = new ArrayList<>();
+        for (int second = 0; second < 5; second++) {
+            log.sendDue(events -> CompletableFuture.completedFuture(taken.addAll(events)));
+        }
+        assertThat(taken).extracting(AuditEvent::actor).containsExactly("vera");
     }
 }

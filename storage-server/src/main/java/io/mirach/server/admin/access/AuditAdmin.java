@@ -7,6 +7,7 @@ import io.mirach.model.trust.AuditHead;
 import io.mirach.model.trust.AuditRecord;
 import io.mirach.server.admin.http.Paging;
 import io.mirach.server.admin.leader.MetaLeader;
+import io.mirach.server.metadata.AuditLog;
 import io.mirach.server.security.TrustService;
 import java.util.HashMap;
 import java.util.List;
@@ -25,14 +26,9 @@ public final class AuditAdmin {
     /** The oldest first. A tenant gets those of its project. */
     public Stream<AuditRecord> records(Paging paging) {
         leader.security();
-        Optional<String> tenant = leader.caller().tenant();
+        AuditLog log = leader.state().audit();
         return paging.of(
-                leader.state()
-                        .audit()
-                        .after(0)
-                        .filter(
-                                record ->
-                                        tenant.map(record.event().project()::equals).orElse(true)),
+                leader.caller().tenant().map(log::ofProject).orElseGet(() -> log.after(0)),
                 record -> new Paging.Cursor("record", record.number()));
     }
 

@@ -86,6 +86,7 @@ public final class SecurityReport {
         AuditLog audit = state.audit();
         if (feedsSyslog
                 && audit.after(audit.delivered())
+                        .filter(record -> record.copy().isEmpty())
                         .limit(1)
                         .anyMatch(
                                 first ->

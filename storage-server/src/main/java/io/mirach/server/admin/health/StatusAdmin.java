@@ -128,7 +128,7 @@ public final class StatusAdmin {
             observations.awaitNews(POLL_MS);
             waitedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun);
         }
-        MetaLeader.join(upgrade.begin(), MetaLeader.CHANGE_TIMEOUT_MS);
+        MetaLeader.join(upgrade.begin(leader::order), MetaLeader.CHANGE_TIMEOUT_MS);
         return upgrade.view();
     }
 
