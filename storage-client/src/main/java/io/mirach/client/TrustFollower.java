@@ -45,9 +45,6 @@ public final class TrustFollower implements AutoCloseable {
     private static final Duration POLL = Duration.ofSeconds(20);
     private static final Duration GRACE = Duration.ofSeconds(5);
     private static final long PAUSE_MS = 500;
-    private static final Duration RENEW_AFTER = Duration.ofDays(30);
-    // To a clock that is wrong each new certificate is due, and each is an entry of the log.
-    private static final Duration TRUST_DATES_AFTER = Duration.ofHours(1);
     private static final int FEWEST_MEMBERS = 3;
 
     /** Sends {@link Opcode#CERTIFY} to the meta leader. The caller owns the reply. */
@@ -65,7 +62,7 @@ public final class TrustFollower implements AutoCloseable {
                     new DefaultThreadFactory("mirach-trust", true));
     private int turn = ThreadLocalRandom.current().nextInt(FEWEST_MEMBERS);
     private int failuresInARow;
-    private long renewedAtNanos = System.nanoTime() - TRUST_DATES_AFTER.toNanos();
+    private final RenewalDates dates = new RenewalDates();
 
     /**
      * @param nodes native addresses, those of the meta group's members first
@@ -169,7 +166,7 @@ public final class TrustFollower implements AutoCloseable {
             LOG.info(
                     "The certificate is renewed, until {}",
                     keyring.chain().get(0).getNotAfter().toInstant());
-            renewedAtNanos = System.nanoTime();
+            dates.renewed(System.nanoTime());
             return true;
         } catch (ExecutionException | MirachException e) {
             LOG.debug("the certificate is not renewed yet", e);
@@ -178,10 +175,7 @@ public final class TrustFollower implements AutoCloseable {
     }
 
     private boolean isDue(X509Certificate own, Trust trust) {
-        Instant now = Instant.now();
-        Instant begin = own.getNotBefore().toInstant();
-        boolean byDate = now.isBefore(begin) || now.isAfter(begin.plus(RENEW_AFTER));
-        return (byDate && System.nanoTime() - renewedAtNanos >= TRUST_DATES_AFTER.toNanos())
+        return dates.isDue(own.getNotBefore().toInstant(), Instant.now(), System.nanoTime())
                 || !isFrom(Pem.certificates(trust.authority()).get(0), keyring.chain())
                 || !names(own).containsAll(hosts.stream().map(TrustFollower::normal).toList());
     }

@@ -67,7 +67,9 @@ public enum Opcode {
     /** As READ, but the head needs no epoch: for a look at what a volume begins with. */
     PEEK(66, Permission.REPLICATE),
     /** Which of some read leases the receiver has given up; bodies as of LEASE_CLAIMS. */
-    LEASES_GIVEN_UP(67, Permission.REPLICATE);
+    LEASES_GIVEN_UP(67, Permission.REPLICATE),
+    /** What time it is at the receiver, a member of the meta group. */
+    READ_CLOCK(68, Permission.REPLICATE);
 
     private final int number;
     private final Permission permission;

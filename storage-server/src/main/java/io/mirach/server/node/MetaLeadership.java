@@ -13,7 +13,8 @@ import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.PlacementDriver;
 import io.mirach.server.placement.Step;
 import io.mirach.server.placement.VolumeAgenda;
-import java.time.Clock;
+import io.mirach.server.time.AgreedTime;
+import io.mirach.server.time.ClusterClock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -39,7 +40,7 @@ final class MetaLeadership implements Outlook {
     private final long replaceAfterMs;
     private final long trashKeepMs;
     private final SealTerms sealTerms;
-    private final Clock clock;
+    private final ClusterClock clock;
     private volatile long term = -1;
 
     // Confined to the reconciler's thread.
@@ -59,7 +60,7 @@ final class MetaLeadership implements Outlook {
             MissedDeletions missedDeletions,
             SealTerms sealTerms,
             NodeConfig config,
-            Clock clock) {
+            ClusterClock clock) {
         this.observations = observations;
         this.terms = terms;
         this.certification = certification;
@@ -97,7 +98,9 @@ final class MetaLeadership implements Outlook {
             groupsPlannedBy = Optional.empty();
         }
         terms.observe(image);
-        long nowMs = clock.millis();
+        AgreedTime time = clock.time();
+        long nowMs = time.nowMs();
+        agenda.letExpire(time.expires());
         boolean again = Math.abs(nowMs - repeatedAtMs) >= AGAIN_MS;
         List<Step> steps = new ArrayList<>(planGroups(image, nowMs));
         steps.addAll(agenda.plan(image, nowMs, again));

@@ -27,7 +27,6 @@ import io.mirach.server.reconcile.VolumeSteps;
 import io.mirach.server.transport.RequestHandler;
 import io.mirach.tls.Authenticator;
 import io.mirach.tls.Keyring;
-import java.time.Clock;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -102,19 +101,20 @@ final class MetaServices implements MetadataStateMachine.Listener {
                         missedDeletions,
                         new SealTerms(System::nanoTime),
                         config,
-                        Clock.systemUTC());
+                        links.security().clock());
         VolumeSteps volumeSteps = new VolumeSteps(links.map()::image, meta, links.routing(), terms);
         GroupSteps groupSteps =
                 new GroupSteps(
                         links.map()::image, meta, links.connections(), observations, certification);
         this.reconciler =
                 new Reconciler(
-                        meta::ready,
+                        () -> meta.ready().thenCompose(ready -> links.security().clock().started()),
                         () -> leadership.plan(links.map().image()),
                         step -> step.takenBy(volumeSteps, groupSteps),
                         threads.reconcile);
         this.service =
-                new ClusterService(self, links.map(), meta, observations, terms, Clock.systemUTC());
+                new ClusterService(
+                        self, links.map(), meta, observations, terms, links.security().clock());
     }
 
     /**
@@ -136,7 +136,7 @@ final class MetaServices implements MetadataStateMachine.Listener {
                         lastAnswer,
                         links.connections(),
                         feedsSyslog,
-                        Clock.systemUTC()));
+                        links.security().clock()));
     }
 
     Map<Opcode, RequestHandler> handlers(Authenticator.Refusals refusals) {

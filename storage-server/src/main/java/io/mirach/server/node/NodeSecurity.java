@@ -12,6 +12,7 @@ import io.mirach.protocol.MirachException;
 import io.mirach.raft.PeerConnections;
 import io.mirach.server.security.Certificates;
 import io.mirach.server.security.RefusalLog;
+import io.mirach.server.time.ClusterClock;
 import io.mirach.tls.Authenticator;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.Keyring;
@@ -32,13 +33,15 @@ import java.util.stream.Stream;
  * unless its data dirs belong to a cluster that was never secured. Thread-safe.
  *
  * @param hosts what its certificate has to name
+ * @param clock by which tokens and all else expire
  */
 record NodeSecurity(
         Keyring keyring,
         Credentials credentials,
         Authenticator authenticator,
         RefusalLog refusals,
-        List<String> hosts) {
+        List<String> hosts,
+        ClusterClock clock) {
     /** Fails with INVALID_CONFIG or WRONG_CLUSTER. */
     static NodeSecurity open(NodeConfig config, NodeIdentity identity) {
         Keyring keyring =
@@ -68,7 +71,8 @@ record NodeSecurity(
         Runnable mark = () -> keyring.trust().ifPresent(trust -> identity.markSecured());
         keyring.onChange(mark);
         mark.run();
-        RefusalLog refusals = new RefusalLog(System::currentTimeMillis);
+        ClusterClock clock = new ClusterClock(System::currentTimeMillis, System::nanoTime);
+        RefusalLog refusals = new RefusalLog(clock::millis);
         return new NodeSecurity(
                 keyring,
                 Credentials.ofMachine(keyring),
@@ -78,12 +82,13 @@ record NodeSecurity(
                                 keyring.folder().isPresent()
                                         && (identity.isSecured() || identity.clusterId().isEmpty()),
                         refusals,
-                        System::currentTimeMillis),
+                        clock::millis),
                 refusals,
                 Stream.of(config.httpAddress(), config.nativeAddress())
                         .map(NodeAddress::host)
                         .distinct()
-                        .toList());
+                        .toList(),
+                clock);
     }
 
     private static Keyring keyring(Path folder, NodeConfig config) {

@@ -2,6 +2,7 @@ package io.mirach.server.node;
 
 import io.mirach.client.TrustFollower;
 import io.mirach.client.transport.EventLoops;
+import io.mirach.client.transport.Pulse;
 import io.mirach.model.ClusterImage;
 import io.mirach.protocol.Opcode;
 import io.mirach.server.cluster.MetaGroup;
@@ -10,10 +11,11 @@ import io.mirach.server.metadata.AuditLog;
 import io.mirach.server.security.AuditFeed;
 import io.mirach.server.security.TrustService;
 import io.mirach.server.security.VolumeGuard;
+import io.mirach.server.time.ClockExchange;
 import io.mirach.server.transport.RequestHandler;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,13 +23,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/** What a member of a cluster runs for its security. Wiring only. Thread-safe. */
+/**
+ * What a member of a cluster runs for its security, and to know the time by which things expire.
+ * Wiring only. Thread-safe.
+ */
 final class SecurityServices implements AutoCloseable {
     private static final Duration NOTE_DEADLINE = Duration.ofSeconds(30);
 
     private final NodeSecurity own;
     private final MetaGroup meta;
     private final TrustService service;
+    private final ClockExchange clocks;
     private final VolumeGuard guard;
     private final TrustFollower follower;
     private final Optional<AuditFeed> feed;
@@ -40,9 +46,14 @@ final class SecurityServices implements AutoCloseable {
             EventLoops loops) {
         this.own = links.security();
         this.meta = meta;
+        this.clocks =
+                new ClockExchange(
+                        config.name(),
+                        own.clock(),
+                        links.addresses()::image,
+                        links.connections()::request);
         this.service =
-                new TrustService(
-                        own.authenticator(), meta, links.map(), threads.keys, Clock.systemUTC());
+                new TrustService(own.authenticator(), meta, links.map(), threads.keys, own.clock());
         this.guard =
                 new VolumeGuard(
                         links.map(),
@@ -76,7 +87,9 @@ final class SecurityServices implements AutoCloseable {
     }
 
     Map<Opcode, RequestHandler> handlers() {
-        return service.handlers();
+        Map<Opcode, RequestHandler> handlers = new EnumMap<>(service.handlers());
+        handlers.putAll(clocks.handlers());
+        return handlers;
     }
 
     RequestHandler guarded(Opcode opcode, RequestHandler handler) {
@@ -84,6 +97,7 @@ final class SecurityServices implements AutoCloseable {
     }
 
     void start(ScheduledExecutorService thread) {
+        Pulse.start(thread, Duration.ZERO, ClockExchange.INTERVAL, clocks::tick);
         follower.start();
         feed.ifPresent(AuditFeed::start);
         if (own.keyring().folder().isPresent()) {

@@ -2,7 +2,9 @@ package io.mirach.server.placement;
 
 import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotSchedule;
+import java.util.ArrayDeque;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -15,6 +17,9 @@ import java.util.Set;
  * @param delete those that no rule wants any longer, the oldest first
  */
 public record SchedulePlan(boolean take, List<Snapshot> delete) {
+    // The times of two leaders differ by less.
+    private static final long SKEW_MS = 10_000;
+
     public SchedulePlan {
         delete = List.copyOf(delete);
     }
@@ -22,30 +27,42 @@ public record SchedulePlan(boolean take, List<Snapshot> delete) {
     /**
      * @param snapshots that the schedule has taken and that are there, in any order; others are
      *     none of its business
+     * @param expires whether their ages can be trusted. Their number always can, so a schedule goes
+     *     on within its bounds whatever the clocks do.
      */
-    public static SchedulePlan of(SnapshotSchedule schedule, List<Snapshot> snapshots, long nowMs) {
+    public static SchedulePlan of(
+            SnapshotSchedule schedule, List<Snapshot> snapshots, long nowMs, boolean expires) {
         List<Snapshot> oldestFirst =
-                snapshots.stream()
-                        .sorted(
-                                Comparator.comparing(Snapshot::createdAtMs)
-                                        .thenComparing(Snapshot::id))
-                        .toList();
+                snapshots.stream().sorted(Comparator.comparing(Snapshot::id)).toList();
         boolean take = false;
         Set<Long> wanted = new HashSet<>();
         for (SnapshotSchedule.Rule rule : schedule.rules()) {
-            long newest = Long.MIN_VALUE;
+            // The first of a period stands for it. The newest comes first here.
+            Deque<Snapshot> firsts = new ArrayDeque<>();
             for (Snapshot snapshot : oldestFirst) {
-                long period = rule.periodOf(snapshot.createdAtMs());
-                // The first of a period stands for it.
-                if (period > newest && nowMs - snapshot.createdAtMs() < rule.keepMs()) {
-                    wanted.add(snapshot.id());
+                if (beginsPeriod(rule, firsts, snapshot.createdAtMs())) {
+                    firsts.push(snapshot);
                 }
-                newest = Math.max(newest, period);
             }
-            // Also if a leader's clock was ahead: then the next is due once this one has caught up.
-            take |= newest < rule.periodOf(nowMs);
+            take |= beginsPeriod(rule, firsts, nowMs);
+            firsts.stream()
+                    // More periods than these do not fit into the time to keep, even in part.
+                    .limit(rule.keepMs() / rule.everyMs() + 2)
+                    .filter(snapshot -> !expires || nowMs - snapshot.createdAtMs() < rule.keepMs())
+                    .forEach(snapshot -> wanted.add(snapshot.id()));
         }
         return new SchedulePlan(
                 take, oldestFirst.stream().filter(s -> !wanted.contains(s.id())).toList());
+    }
+
+    /** An earlier period begins, too, if the time was set back. */
+    private static boolean beginsPeriod(
+            SnapshotSchedule.Rule rule, Deque<Snapshot> firsts, long atMs) {
+        if (firsts.isEmpty()) {
+            return true;
+        }
+        long lastMs = firsts.getFirst().createdAtMs();
+        return rule.periodOf(atMs) != rule.periodOf(lastMs)
+                && (atMs > lastMs || lastMs - atMs > SKEW_MS);
     }
 }

@@ -4,6 +4,7 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.Project;
 import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotSchedule;
+import io.mirach.model.Trashed;
 import io.mirach.model.Volume;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -17,20 +18,27 @@ public final class Upkeep {
     private Upkeep() {}
 
     /**
-     * @param nowMs by the wall clock of the meta leader
+     * @param nowMs the cluster's time
+     * @param expires whether it is sure enough to delete by
      */
-    static List<Step> due(ClusterImage image, Volume volume, long nowMs) {
+    static List<Step> due(ClusterImage image, Volume volume, long nowMs, boolean expires) {
         List<Step> steps = new ArrayList<>();
         if (volume.state() != Volume.State.AVAILABLE) {
             return steps;
         }
         if (volume.exists()) {
-            volume.lifecycle().schedule().ifPresent(s -> follow(s, image, volume, nowMs, steps));
-        } else if (volume.lifecycle().trashed().orElseThrow().untilMs() <= nowMs
+            volume.lifecycle()
+                    .schedule()
+                    .ifPresent(s -> follow(s, image, volume, nowMs, expires, steps));
+        } else if (isOver(volume.lifecycle().trashed().orElseThrow(), nowMs, expires)
                 && image.clonesOf(volume.id()).findAny().isEmpty()) {
             steps.add(new VolumeStep.PurgeVolume(volume));
         }
         return steps;
+    }
+
+    private static boolean isOver(Trashed trashed, long nowMs, boolean expires) {
+        return trashed.keepMs() == 0 || (expires && trashed.untilMs() <= nowMs);
     }
 
     /** The next moment at which time alone may make something due; empty if there is none. */
@@ -65,15 +73,16 @@ public final class Upkeep {
             ClusterImage image,
             Volume volume,
             long nowMs,
+            boolean expires,
             List<Step> steps) {
-        SchedulePlan plan = SchedulePlan.of(schedule, scheduled(volume), nowMs);
+        SchedulePlan plan = SchedulePlan.of(schedule, scheduled(volume), nowMs, expires);
         Set<Long> cloned = new HashSet<>();
         image.clonesOf(volume.id())
                 .flatMap(clone -> clone.origin().stream())
                 .forEach(origin -> cloned.add(origin.snapshot()));
         plan.delete().stream()
                 .filter(snapshot -> snapshot.state() == Snapshot.State.READY)
-                .filter(snapshot -> !snapshot.protection().holds(nowMs))
+                .filter(snapshot -> !snapshot.protection().holds(expires ? nowMs : 0))
                 .filter(snapshot -> !cloned.contains(snapshot.id()))
                 .map(snapshot -> new VolumeStep.DeleteScheduled(volume, snapshot, nowMs))
                 .forEach(steps::add);

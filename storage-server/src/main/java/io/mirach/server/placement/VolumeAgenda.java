@@ -44,6 +44,7 @@ public final class VolumeAgenda {
     private final Map<String, Set<VolumeId>> overQuota = new HashMap<>();
     private Optional<ClusterImage> last = Optional.empty();
     private long lastMs;
+    private boolean expires = true;
 
     /**
      * @param isOver whether the window of a migration is
@@ -52,10 +53,19 @@ public final class VolumeAgenda {
         this.isOver = isOver;
     }
 
+    /** Whether the plans that follow may delete things for their age. */
+    public void letExpire(boolean allowed) {
+        if (allowed && !expires) {
+            // What fell due meanwhile is in no queue.
+            last.ifPresent(image -> image.volumes().keySet().forEach(id -> enqueue(id, lastMs)));
+        }
+        expires = allowed;
+    }
+
     /**
      * The steps that are new since the last call.
      *
-     * @param nowMs wall clock
+     * @param nowMs the cluster's time
      * @param again also those that were planned before and are not done; to be asked for about once
      *     a second
      */
@@ -131,7 +141,7 @@ public final class VolumeAgenda {
     }
 
     private List<Step> upkeep(ClusterImage image, Volume volume, long nowMs) {
-        List<Step> steps = Upkeep.due(image, volume, nowMs);
+        List<Step> steps = Upkeep.due(image, volume, nowMs, expires);
         if (steps.isEmpty()) {
             Upkeep.nextMs(volume, nowMs).ifPresent(atMs -> enqueue(volume.id(), atMs));
         } else {

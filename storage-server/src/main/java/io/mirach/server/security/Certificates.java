@@ -66,6 +66,8 @@ public final class Certificates {
     private static final int MAX_LINKS = 7;
     // Clocks differ.
     private static final Duration BACKDATED = Duration.ofHours(1);
+    // Nothing renews a CA that was made while its founder's clock was ahead.
+    private static final Duration CA_BACKDATED = Duration.ofDays(10 * 365);
     private static final int SERIAL_BITS = 127;
     private static final int MAX_COMMON_NAME = 64;
     private static final int CERTIFICATE_SIGNING = 5;
@@ -98,7 +100,13 @@ public final class Certificates {
                 });
         Signer itself = new Signer(name, key.getPublic(), key.getPrivate());
         return new Authority(
-                Pem.of(authority(name, key.getPublic(), itself, now, CA_LIFE)),
+                Pem.of(
+                        authority(
+                                name,
+                                key.getPublic(),
+                                itself,
+                                now.minus(CA_BACKDATED),
+                                CA_LIFE.plus(CA_BACKDATED))),
                 Pem.of(chain),
                 Pem.of(key.getPrivate()));
     }
@@ -268,6 +276,20 @@ public final class Certificates {
             PublicKey key,
             List<String> hosts,
             Instant now) {
+        return issue(authority, clusterId, grant, key, hosts, now, Duration.ZERO);
+    }
+
+    /**
+     * @param doubt how much later than {@code now} it may be; the certificate is good either way
+     */
+    static String issue(
+            Authority authority,
+            UUID clusterId,
+            Grant grant,
+            PublicKey key,
+            List<String> hosts,
+            Instant now,
+            Duration doubt) {
         List<GeneralName> names = new ArrayList<>();
         names.add(
                 new GeneralName(
@@ -296,7 +318,7 @@ public final class Certificates {
                         key,
                         Signer.of(authority),
                         now,
-                        grant.role() == Role.CLIENT ? CLIENT_LIFE : LIFE,
+                        doubt.plus(grant.role() == Role.CLIENT ? CLIENT_LIFE : LIFE),
                         builder ->
                                 builder.addExtension(
                                                 Extension.basicConstraints,

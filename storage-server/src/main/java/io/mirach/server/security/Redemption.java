@@ -13,6 +13,7 @@ import io.mirach.server.metadata.Security;
 import io.mirach.server.metadata.TrustCommand;
 import io.mirach.tls.Pem;
 import java.security.PublicKey;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -80,7 +81,15 @@ public final class Redemption {
         return new JoinView(
                 grant,
                 trust.toldTo(grant.role()),
-                key.map(own -> TrustService.issue(security, grant, own, request.hosts(), now))
+                key.map(
+                                own ->
+                                        TrustService.issue(
+                                                security,
+                                                grant,
+                                                own,
+                                                request.hosts(),
+                                                now,
+                                                Duration.ZERO))
                         .orElse(""),
                 endpoints);
     }

@@ -19,13 +19,14 @@ import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.metadata.MetaReply;
 import io.mirach.server.metadata.Security;
 import io.mirach.server.metadata.TrustCommand;
+import io.mirach.server.time.AgreedTime;
+import io.mirach.server.time.ClusterClock;
 import io.mirach.server.transport.RequestHandler;
 import io.mirach.tls.Authenticator;
 import io.mirach.tls.Keyring;
 import io.mirach.tls.Pem;
 import io.netty.buffer.ByteBufAllocator;
 import java.security.PublicKey;
-import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -61,7 +62,7 @@ public final class TrustService {
     private final MetaGroup meta;
     private final ClusterMap map;
     private final Executor signer;
-    private final Clock clock;
+    private final ClusterClock clock;
 
     /**
      * @param signer makes certificates, which takes milliseconds
@@ -71,7 +72,7 @@ public final class TrustService {
             MetaGroup meta,
             ClusterMap map,
             Executor signer,
-            Clock clock) {
+            ClusterClock clock) {
         this.authenticator = authenticator;
         this.meta = meta;
         this.map = map;
@@ -116,6 +117,7 @@ public final class TrustService {
 
     private CompletableFuture<String> certify(Caller caller, Certify request) {
         return meta.ready()
+                .thenCompose(ready -> clock.started())
                 .thenComposeAsync(
                         ready -> {
                             Security security =
@@ -134,13 +136,15 @@ public final class TrustService {
                                                             new MirachException(
                                                                     ErrorCode.UNAUTHENTICATED,
                                                                     "this key is revoked"));
+                            AgreedTime time = clock.time();
                             String chain =
                                     issue(
                                             security,
                                             grant,
                                             keyOf(caller, request),
                                             request.hosts(),
-                                            clock.instant());
+                                            Instant.ofEpochMilli(time.earliestMs()),
+                                            Duration.ofMillis(time.latestMs() - time.earliestMs()));
                             return meta.order(
                                             caller,
                                             Opcode.CERTIFY.name(),
@@ -169,7 +173,12 @@ public final class TrustService {
      * @param claimed the hosts that the machine names; only a node is believed
      */
     static String issue(
-            Security security, Grant grant, PublicKey key, List<String> claimed, Instant now) {
+            Security security,
+            Grant grant,
+            PublicKey key,
+            List<String> claimed,
+            Instant now,
+            Duration doubt) {
         return Certificates.issue(
                 security.authority(),
                 security.trust().clusterId(),
@@ -178,7 +187,8 @@ public final class TrustService {
                 grant.role() == Role.NODE
                         ? claimed
                         : Stream.concat(Stream.of(grant.name()), grant.hosts().stream()).toList(),
-                now);
+                now,
+                doubt);
     }
 
     /** What is logged of a certificate. */

@@ -54,14 +54,14 @@ import io.mirach.server.placement.Step;
 import io.mirach.server.placement.VolumeStep;
 import io.mirach.server.store.StoredShares;
 import io.mirach.server.store.space.Room;
+import io.mirach.server.time.AgreedClocks;
+import io.mirach.server.time.ClusterClock;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -105,7 +105,7 @@ class ClusterAtRestTest {
     private final long begunAtMs = Instant.parse("2026-05-01T00:00:01Z").toEpochMilli();
     private long passedMs;
     private final InstantSource time = () -> Instant.ofEpochMilli(begunAtMs + passedMs);
-    private final Clock clock = time.withZone(ZoneOffset.UTC);
+    private final ClusterClock clock = AgreedClocks.following(time);
 
     private void publish(ClusterImage image) {
         map.publish(image);

@@ -42,26 +42,41 @@ class SchedulePlanTest {
     @Test
     void theFirstIsDueAtOnceAndTheNextInTheNextPeriod() {
         SnapshotSchedule hourly = every(HOUR, DAY);
-        assertThat(SchedulePlan.of(hourly, List.of(), START + 5).take()).isTrue();
+        assertThat(SchedulePlan.of(hourly, List.of(), START + 5, true).take()).isTrue();
         List<Snapshot> one = List.of(at(START + 5));
-        assertThat(SchedulePlan.of(hourly, one, START + HOUR - 1).take()).isFalse();
-        assertThat(SchedulePlan.of(hourly, one, START + HOUR).take()).isTrue();
+        assertThat(SchedulePlan.of(hourly, one, START + HOUR - 1, true).take()).isFalse();
+        assertThat(SchedulePlan.of(hourly, one, START + HOUR, true).take()).isTrue();
     }
 
     @Test
     void oneIsDeletedOnceItsTimeIsOver() {
         Snapshot one = at(START);
         SnapshotSchedule hourly = every(HOUR, DAY);
-        assertThat(SchedulePlan.of(hourly, List.of(one), START + DAY - 1).delete()).isEmpty();
-        assertThat(SchedulePlan.of(hourly, List.of(one), START + DAY).delete())
+        assertThat(SchedulePlan.of(hourly, List.of(one), START + DAY - 1, true).delete()).isEmpty();
+        assertThat(SchedulePlan.of(hourly, List.of(one), START + DAY, true).delete())
                 .containsExactly(one);
     }
 
     @Test
-    void aClockThatGoesBackTakesAndDeletesNothing() {
+    void aScheduleGoesOnAfterASnapshotThatIsDatedAhead() {
         List<Snapshot> one = List.of(at(START + DAY));
-        assertThat(SchedulePlan.of(THREE_RULES, one, START))
+        assertThat(SchedulePlan.of(THREE_RULES, one, START, true))
+                .isEqualTo(new SchedulePlan(true, List.of()));
+        assertThat(SchedulePlan.of(THREE_RULES, List.of(one.get(0), at(START)), START + 1, true))
                 .isEqualTo(new SchedulePlan(false, List.of()));
+    }
+
+    @Test
+    void whileNothingExpiresOnlyEnoughNewerSnapshotsEndAnOldOne() {
+        List<Snapshot> snapshots = new ArrayList<>(List.of(at(START)));
+        for (int hour = 0; hour <= 26; hour++) {
+            long now = START + 365 * DAY + hour * HOUR;
+            assertThat(SchedulePlan.of(every(HOUR, DAY), snapshots, now, false))
+                    .isEqualTo(
+                            new SchedulePlan(
+                                    true, hour < 26 ? List.of() : List.of(snapshots.get(0))));
+            snapshots.add(at(now));
+        }
     }
 
     @Test
@@ -95,7 +110,7 @@ class SchedulePlanTest {
         List<Snapshot> snapshots = new ArrayList<>();
         for (long now = START; now < START + durationMs; ) {
             long clock = skewMs == 0 ? now : now + random.nextLong(-skewMs, skewMs);
-            SchedulePlan plan = SchedulePlan.of(THREE_RULES, snapshots, clock);
+            SchedulePlan plan = SchedulePlan.of(THREE_RULES, snapshots, clock, true);
             snapshots.removeAll(plan.delete());
             if (plan.take()) {
                 snapshots.add(at(clock));

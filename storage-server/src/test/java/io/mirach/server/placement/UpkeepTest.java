@@ -105,4 +105,13 @@ class UpkeepTest {
                                         Optional.empty(), Optional.empty(), Optional.of(0L))));
         assertThat(WholePlan.due(full, NOW)).isEmpty();
     }
+
+    @Test
+    void whileExpiryIsPausedOnlyWhatWasNotToBeKeptLeavesTheTrash() {
+        ClusterImage kept = image(new VolumeCommand.TrashVolume(ID, false, NOW, HOUR));
+        assertThat(WholePlan.due(kept, NOW + 2 * HOUR, false)).isEmpty();
+        assertThat(WholePlan.due(kept, NOW + 2 * HOUR, true)).hasSize(1);
+        ClusterImage deferred = image(new VolumeCommand.TrashVolumeDeferred(ID, false, NOW, 0));
+        assertThat(WholePlan.due(deferred, NOW - HOUR, false)).hasSize(1);
+    }
 }

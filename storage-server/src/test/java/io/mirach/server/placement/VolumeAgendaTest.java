@@ -35,7 +35,9 @@ class VolumeAgendaTest {
             nowMs += random.nextInt(300) == 0 ? -60_000 : 1000 + random.nextInt(5000);
             map.change(random, nowMs);
             List<Step> expected = new ArrayList<>(WholePlan.ofVolumes(map.image()));
-            expected.addAll(WholePlan.due(map.image(), nowMs));
+            boolean expires = round % 100 < 80;
+            agenda.letExpire(expires);
+            expected.addAll(WholePlan.due(map.image(), nowMs, expires));
 
             List<Step> steps = agenda.plan(map.image(), nowMs, true);
 

@@ -21,8 +21,12 @@ public final class WholePlan {
     }
 
     public static List<Step> due(ClusterImage image, long nowMs) {
+        return due(image, nowMs, true);
+    }
+
+    public static List<Step> due(ClusterImage image, long nowMs, boolean expires) {
         return image.volumes().values().stream()
-                .flatMap(volume -> Upkeep.due(image, volume, nowMs).stream())
+                .flatMap(volume -> Upkeep.due(image, volume, nowMs, expires).stream())
                 .toList();
     }
 }

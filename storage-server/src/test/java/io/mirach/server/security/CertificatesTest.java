@@ -9,6 +9,7 @@ import io.mirach.tls.Pem;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Date;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -84,7 +85,26 @@ class CertificatesTest {
                                 Certificates.imported(
                                         first.certificates(),
                                         first.privateKey(),
-                                        NOW.minus(Duration.ofDays(1))))
+                                        NOW.minus(Duration.ofDays(11 * 365))))
                 .hasMessageContaining("not valid now");
+    }
+
+    @Test
+    void whatIsMadeWhileClocksAreAheadIsGoodWhenTheyAreRightAgain() throws Exception {
+        Duration year = Duration.ofDays(365);
+        Authority ahead = Certificates.newAuthority(CLUSTER, Optional.empty(), NOW.plus(year));
+        String issued =
+                Certificates.issue(
+                        ahead,
+                        CLUSTER,
+                        Grant.ofNode("node-1"),
+                        Pem.newKey().getPublic(),
+                        List.of(),
+                        NOW,
+                        year);
+        for (X509Certificate each : Pem.certificates(issued + ahead.certificates())) {
+            each.checkValidity(Date.from(NOW));
+            each.checkValidity(Date.from(NOW.plus(year)));
+        }
     }
 }

@@ -1,0 +1,211 @@
+package io.mirach.server.time;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.mirach.model.ClusterImage;
+import io.mirach.model.LayerId;
+import io.mirach.model.Protection;
+import io.mirach.model.Snapshot;
+import io.mirach.model.StorageNode;
+import io.mirach.model.trust.Caller;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import io.mirach.server.metadata.MetaFixtures;
+import io.mirach.server.time.AgreedTime.State;
+import io.netty.buffer.ByteBuf;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Three members of the meta group and one other node, which exchange real messages. */
+class ClusterClockTest {
+    private static final long DAY = 86_400_000;
+    private static final long YEAR = 365 * DAY;
+
+    private final ClusterImage image =
+            MetaFixtures.after(MetaFixtures.form()).image().orElseThrow();
+    private long trueMs = 20_000 * DAY;
+    private final Node a = new Node(1);
+    private final Node b = new Node(2);
+    private final Node c = new Node(3);
+    private final List<Node> all = List.of(a, b, c, new Node(4));
+
+    private final class Node {
+        final StorageNode self;
+        long aheadMs;
+        long stoodStillMs;
+        Optional<ErrorCode> refusal = Optional.empty();
+        ClusterClock clock;
+        ClockExchange exchange;
+
+        Node(int number) {
+            self = MetaFixtures.node(number);
+            stoodStillMs = number * YEAR;
+            restart();
+        }
+
+        private void restart() {
+            clock =
+                    new ClusterClock(
+                            () -> trueMs + aheadMs, () -> (trueMs - stoodStillMs) * 1_000_000);
+            exchange =
+                    new ClockExchange(
+                            self.name(),
+                            clock,
+                            () -> image,
+                            (address, opcode, body, timeout) -> deliver(address, body));
+        }
+    }
+
+    private CompletableFuture<ByteBuf> deliver(String address, ByteBuf body) {
+        Node to =
+                all.stream()
+                        .filter(node -> node.self.nativeAddress().equals(address))
+                        .findFirst()
+                        .orElseThrow();
+        if (to.refusal.isPresent()) {
+            body.release();
+            return CompletableFuture.failedFuture(new MirachException(to.refusal.get(), "no"));
+        }
+        return to.exchange.handlers().values().iterator().next().handle(Caller.anyone(""), body);
+    }
+
+    /** So much time passes, and then all ask twice. */
+    private void pass(long ms) {
+        trueMs += ms;
+        for (int round = 0; round < 2; round++) {
+            all.stream()
+                    .filter(node -> node.refusal.isEmpty())
+                    .forEach(node -> node.exchange.tick());
+        }
+    }
+
+    private void setAll(long aheadMs) {
+        all.forEach(node -> node.aheadMs = aheadMs);
+        pass(1000);
+    }
+
+    private void assertTime(Node node, State state, long aheadMs) {
+        assertThat(node.clock.time().state()).isEqualTo(state);
+        assertThat(node.clock.millis() - trueMs).isEqualTo(aheadMs);
+    }
+
+    private static List<Snapshot> lockedUntil(long ms) {
+        return List.of(
+                new Snapshot(1, "s", new LayerId(1), 1 << 20, Snapshot.State.READY, 0)
+                        .with(new Protection(false, ms)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {YEAR, -YEAR, 6000})
+    void oneWrongClockMovesNothingAndIsNamed(long aheadMs) {
+        pass(0);
+        a.aheadMs = aheadMs;
+        assertTime(a, State.AGREED, 0);
+        pass(2 * DAY);
+        a.restart();
+        pass(1000);
+        all.forEach(node -> assertTime(node, State.AGREED, 0));
+        assertThat(b.clock.differing()).isEqualTo(Map.of("node-1", aheadMs));
+        setAll(0);
+        assertThat(b.clock.differing()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {YEAR, -YEAR})
+    void aJumpOfAllPausesExpiryUntilItIsUndone(long aheadMs) {
+        pass(0);
+        setAll(aheadMs);
+        all.forEach(node -> assertTime(node, State.JUMPED, 0));
+        assertThat(a.clock.time().expires()).isFalse();
+        setAll(0);
+        all.forEach(node -> assertTime(node, State.AGREED, 0));
+    }
+
+    @Test
+    void aJumpThatLastsIsFollowedSoonAndEndsLocksOnlyAfterADayWhoeverRestarts() {
+        pass(0);
+        List<Snapshot> locked = lockedUntil(trueMs + 30 * DAY);
+        setAll(YEAR);
+        pass(ClusterClock.FOLLOW_AFTER_MS);
+        for (Node node : all) {
+            node.restart();
+            pass(1000);
+            assertTime(node, State.FOLLOWED, YEAR);
+            assertThatThrownBy(() -> node.clock.time().toUnlock(locked))
+                    .hasMessageContaining("is locked");
+        }
+        assertThat(a.clock.time().toUnlock(lockedUntil(trueMs - 1))).isEqualTo(trueMs + YEAR);
+        pass(DAY - ClusterClock.FOLLOW_AFTER_MS);
+        assertTime(a, State.AGREED, YEAR);
+        assertThat(a.clock.time().toUnlock(locked)).isEqualTo(trueMs + YEAR);
+    }
+
+    @Test
+    void clocksThatAreBehindShortenNoDeadline() {
+        pass(0);
+        setAll(-YEAR);
+        pass(ClusterClock.FOLLOW_AFTER_MS);
+        AgreedTime time = a.clock.time();
+        assertThat(time.nowMs() + time.atLeast(DAY)).isEqualTo(trueMs + DAY);
+        assertThatThrownBy(time::requireFitToLock).isInstanceOf(MirachException.class);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {YEAR, -YEAR})
+    void twoThatDifferLetNothingExpireWhileTheThirdIsAway(long aheadMs) {
+        pass(0);
+        c.refusal = Optional.of(ErrorCode.UNREACHABLE);
+        a.aheadMs = aheadMs;
+        pass(2 * DAY);
+        assertTime(a, State.UNCONFIRMED, 0);
+        a.restart();
+        b.restart();
+        pass(1000);
+        assertTime(a, State.UNKNOWN, Math.min(0, aheadMs));
+        c.restart();
+        c.refusal = Optional.empty();
+        pass(1000);
+        assertTime(a, State.AGREED, 0);
+    }
+
+    @Test
+    void aMachineThatStoodStillTakesTheOthersTime() {
+        pass(0);
+        a.stoodStillMs += DAY;
+        pass(DAY);
+        assertTime(a, State.AGREED, 0);
+    }
+
+    @Test
+    void olderReleasesHaveNoVote() {
+        b.refusal = Optional.of(ErrorCode.UNSUPPORTED_VERSION);
+        c.refusal = b.refusal;
+        pass(0);
+        assertTime(a, State.AGREED, 0);
+        setAll(YEAR);
+        assertTime(a, State.JUMPED, 0);
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @ValueSource(longs = {1, 2, 3})
+    void noShortJumpsAndSingleRestartsMoveTheTime(long seed) {
+        Random random = new Random(seed);
+        pass(0);
+        for (int step = 0; step < 200; step++) {
+            Node node = all.get(random.nextInt(all.size()));
+            node.aheadMs = random.nextInt(-1, 2) * YEAR;
+            if (random.nextInt(4) == 0) {
+                node.restart();
+            }
+            pass(1000);
+            assertThat(all).as("step %s", step).allMatch(each -> each.clock.millis() == trueMs);
+        }
+    }
+}
