@@ -9,6 +9,7 @@ import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.Shares;
 import io.netty.buffer.ByteBuf;
+import java.util.EnumSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
@@ -19,7 +20,7 @@ import java.util.concurrent.CompletableFuture;
 final class CallerLimits {
     // Never compressed.
     private static final Set<Opcode> BINARY =
-            Set.of(
+            EnumSet.of(
                     Opcode.WRITE,
                     Opcode.ZERO,
                     Opcode.READ,
@@ -48,33 +49,31 @@ final class CallerLimits {
                         config.maxBytesInAll() / 8);
     }
 
-    /** A handler whose messages count as unpacked, until they are answered. */
-    RequestHandler bounded(Opcode opcode, RequestHandler handler) {
-        if (BINARY.contains(opcode)) {
-            return handler;
+    /** As {@link RequestHandler#handle}. A message counts as unpacked, until it is answered. */
+    CompletableFuture<ByteBuf> handle(
+            Opcode opcode,
+            RequestHandler handler,
+            Caller caller,
+            Shares.Party party,
+            ByteBuf body) {
+        if (BINARY.contains(opcode) || caller.role() == Role.NODE) {
+            return handler.handle(caller, body);
         }
         boolean ofNodes = opcode.permission() == Permission.REPLICATE;
-        return (caller, body) -> {
-            if (caller.role() == Role.NODE) {
-                return handler.handle(caller, body);
-            }
-            long bytes = JsonBody.unpackedBytes(body);
-            int most = ofNodes ? MAX_NODE_MESSAGE_BYTES : MAX_MESSAGE_BYTES;
-            if (bytes > most) {
-                body.release();
-                throw new MirachException(
-                        ErrorCode.FRAME_TOO_LARGE,
-                        "a message of " + bytes + " bytes when unpacked; at most " + most);
-            }
-            return ofNodes ? handler.handle(caller, body) : charged(handler, caller, body, bytes);
-        };
-    }
-
-    private CompletableFuture<ByteBuf> charged(
-            RequestHandler handler, Caller caller, ByteBuf body, long bytes) {
+        long bytes = JsonBody.unpackedBytes(body);
+        int most = ofNodes ? MAX_NODE_MESSAGE_BYTES : MAX_MESSAGE_BYTES;
+        if (bytes > most) {
+            body.release();
+            throw new MirachException(
+                    ErrorCode.FRAME_TOO_LARGE,
+                    "a message of " + bytes + " bytes when unpacked; at most " + most);
+        }
+        if (ofNodes) {
+            return handler.handle(caller, body);
+        }
         Shares.Held held;
         try {
-            held = messageBytes.take(Shares.Party.of(caller), Math.max(bytes, MIN_CHARGE_BYTES));
+            held = messageBytes.take(party, Math.max(bytes, MIN_CHARGE_BYTES));
         } catch (MirachException e) {
             body.release();
             throw e;

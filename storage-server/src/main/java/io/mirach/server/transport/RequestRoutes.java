@@ -33,8 +33,7 @@ final class RequestRoutes {
         }
         int highest = Arrays.stream(Opcode.values()).mapToInt(Opcode::number).max().orElse(0);
         this.byNumber = new RequestHandler[highest + 1];
-        handlers.forEach(
-                (opcode, handler) -> byNumber[opcode.number()] = limits.bounded(opcode, handler));
+        handlers.forEach((opcode, handler) -> byNumber[opcode.number()] = handler);
         this.limits = limits;
         this.opcodes = new Opcode[highest + 1];
         handlers.keySet().forEach(opcode -> opcodes[opcode.number()] = opcode);
@@ -57,6 +56,11 @@ final class RequestRoutes {
 
     Authenticator authenticator() {
         return authenticator;
+    }
+
+    /** Of a number that has a handler. */
+    Opcode opcode(int number) {
+        return opcodes[number];
     }
 
     CallerLimits limits() {

@@ -55,6 +55,7 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
     private final RequestMemory.Account memory;
     private final WriteBatch<Reply> outbox;
     private String peer = "";
+    private Shares.Party party = Shares.Party.at("");
     private boolean greeted;
     private boolean closing;
     private int requestsInFlight;
@@ -171,7 +172,14 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
         }
         CompletableFuture<ByteBuf> answer;
         try {
-            answer = handler.get().handle(caller, frame.body());
+            answer =
+                    routes.limits()
+                            .handle(
+                                    routes.opcode(frame.opcode()),
+                                    handler.get(),
+                                    caller,
+                                    party,
+                                    frame.body());
         } catch (RuntimeException e) {
             refuse(frame, charge, e);
             return;
@@ -261,7 +269,7 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
      * node.
      */
     private void join(Caller caller) {
-        Shares.Party party =
+        party =
                 caller.isUnchecked()
                         ? Shares.Party.at(caller.address() + " " + peer)
                         : Shares.Party.of(caller);

@@ -23,20 +23,19 @@ class CallerLimitsTest {
     private static final int MIB = 1 << 20;
 
     private final CompletableFuture<ByteBuf> reply = new CompletableFuture<>();
+    private final CallerLimits limits =
+            new CallerLimits(NativeServerConfig.at(NodeAddress.parse("127.0.0.1:0")));
     private final RequestHandler handler =
-            new CallerLimits(NativeServerConfig.at(NodeAddress.parse("127.0.0.1:0")))
-                    .bounded(
-                            Opcode.GET_MAP,
-                            (caller, body) -> {
-                                body.release();
-                                return reply;
-                            });
+            (caller, body) -> {
+                body.release();
+                return reply;
+            };
 
     private CompletableFuture<ByteBuf> ask(String project, int unpackedBytes) {
         ByteBuf body = JsonBody.encode("x".repeat(unpackedBytes - 2), ByteBufAllocator.DEFAULT);
         try {
-            return handler.handle(
-                    new Caller(Role.PROJECT_USER, "ann", List.of(project), "d", ""), body);
+            Caller caller = new Caller(Role.PROJECT_USER, "ann", List.of(project), "d", "");
+            return limits.handle(Opcode.GET_MAP, handler, caller, Shares.Party.of(caller), body);
         } finally {
             assertThat(body.refCnt()).isZero();
         }

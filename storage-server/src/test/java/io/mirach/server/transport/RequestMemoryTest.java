@@ -76,6 +76,8 @@ class RequestMemoryTest {
                                 Map.of(
                                         Opcode.WRITE,
                                         writes,
+                                        Opcode.GET_MAP,
+                                        writes,
                                         Opcode.HEARTBEAT,
                                         (caller, body) -> CompletableFuture.completedFuture(body)),
                                 "node-1",
@@ -212,5 +214,22 @@ class RequestMemoryTest {
         deaf.flush();
         await().until(() -> server.orElseThrow().connectionCount() == 0);
         deaf.close().sync();
+    }
+
+    @Test
+    void pollsHaveASharePerPeerAndSoHaveTheirReplies() throws Exception {
+        serve(4 * MIB, LONG, (caller, body) -> hold(body));
+        NodeConnections greedy = peer();
+        List<CompletableFuture<ByteBuf>> polls = new ArrayList<>();
+        for (int i = 0; i < 6; i++) {
+            polls.add(ask(greedy, Opcode.GET_MAP));
+        }
+        assertRefused(ask(greedy, Opcode.GET_MAP));
+        CompletableFuture<ByteBuf> ofNeighbour = ask(peer(), Opcode.GET_MAP);
+        await().until(() -> held.size() == 7);
+        assertThat(ofNeighbour).isNotDone();
+
+        held.remove().complete(Unpooled.directBuffer(MIB).writeZero(MIB));
+        assertRefused(polls.get(0));
     }
 }
