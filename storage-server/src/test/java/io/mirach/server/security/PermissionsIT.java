@@ -54,6 +54,8 @@ import io.netty.buffer.ByteBufAllocator;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -414,6 +416,36 @@ class PermissionsIT {
         } finally {
             for (Socket socket : strangers) {
                 socket.close();
+            }
+        }
+    }
+
+    @Test
+    void tokensOfAnotherClusterKeepNobodyFromLoggingIn() throws IOException {
+        byte[] request =
+                ("GET /v1/volumes HTTP/1.0\r\nAuthorization: Bearer mirach_999999_"
+                                + "0".repeat(64)
+                                + "\r\n\r\n")
+                        .getBytes(StandardCharsets.US_ASCII);
+        List<Socket> foreign = new ArrayList<>();
+        try {
+            for (String node : cluster.nodes.httpAddresses()) {
+                for (int i = 0; i < 40; i++) {
+                    Socket caller =
+                            new Socket(
+                                    "127.0.0.1",
+                                    URI.create("//" + node).getPort(),
+                                    InetAddress.getByName("127.0.0.3"),
+                                    0);
+                    foreign.add(caller);
+                    caller.getOutputStream().write(request);
+                }
+            }
+            cluster.logIn();
+            assertThat(cluster.admin().projects()).isNotEmpty();
+        } finally {
+            for (Socket caller : foreign) {
+                caller.close();
             }
         }
     }
