@@ -56,6 +56,18 @@ public interface RaftHost extends AutoCloseable {
     Map<UUID, String> lostGroups();
 
     /**
+     * The groups that went on without entries which a replica here knew to be committed, each with
+     * the reason for which that replica is or was lost. Its log outlasts {@link #removeGroup}.
+     */
+    Map<UUID, String> outvotedGroups();
+
+    /**
+     * Deletes the logs of a group's outvoted replicas. Idempotent. Fails with {@link
+     * ReplicaLostException} until the replica is removed or rebuilt.
+     */
+    CompletableFuture<Void> discardOutvoted(UUID groupId);
+
+    /**
      * The log of a group that is served here.
      *
      * @param <R> the reply type of the state machine that {@link StateMachines} made for this group

@@ -44,7 +44,7 @@ public record ReplicaStatus(
         CANDIDATE,
         LISTENER,
         CLOSED,
-        /** Set aside at the start; see {@link RaftHost#lostGroups}. */
+        /** Set aside; see {@link RaftHost#lostGroups}. */
         LOST
     }
 
@@ -82,6 +82,16 @@ public record ReplicaStatus(
      * @param matchIndex the newest index known to be on its disk
      * @param lastContactMs milliseconds since it last answered
      * @param needsBackfill the log no longer holds what it lacks
+     * @param distrust why it has to be rebuilt
      */
-    public record Follower(UUID peer, long matchIndex, long lastContactMs, boolean needsBackfill) {}
+    public record Follower(
+            UUID peer,
+            long matchIndex,
+            long lastContactMs,
+            boolean needsBackfill,
+            Optional<String> distrust) {
+        public Follower(UUID peer, long matchIndex, long lastContactMs, boolean needsBackfill) {
+            this(peer, matchIndex, lastContactMs, needsBackfill, Optional.empty());
+        }
+    }
 }

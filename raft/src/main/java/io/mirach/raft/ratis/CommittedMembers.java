@@ -60,4 +60,8 @@ final class CommittedMembers {
     void applied(long index) {
         mark.ifPresent(now -> now.raise(index));
     }
+
+    Optional<AppliedMark> mark() {
+        return mark;
+    }
 }

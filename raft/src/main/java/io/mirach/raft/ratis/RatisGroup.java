@@ -77,6 +77,8 @@ final class RatisGroup<R>
     private final VotingRight votingRight;
     private final EntryTimer timer;
     private final CommittedMembers members;
+    private final LogHistory history;
+    private final Dissent dissent;
     private volatile RatisCalls calls;
     private volatile RaftServer.Division division;
     private volatile boolean served;
@@ -99,6 +101,8 @@ final class RatisGroup<R>
         this.view = new ReplicaView(groupId, stateMachine, userStateMachine::durablePosition);
         this.votingRight = new VotingRight(config.peerId(), view);
         this.members = new CommittedMembers(groupId, config.storageDir());
+        this.history = new LogHistory(view, stateMachine::applied, members);
+        this.dissent = new Dissent(config.electionTimeoutMax().multipliedBy(2));
         this.checkpoints =
                 new Checkpoints(stateMachine, view, config, host.checkpoints(), this::failed);
         this.proposer =
@@ -452,6 +456,14 @@ final class RatisGroup<R>
 
     ReplicaView view() {
         return view;
+    }
+
+    LogHistory history() {
+        return history;
+    }
+
+    Dissent dissent() {
+        return dissent;
     }
 
     VotingRight votingRight() {

@@ -202,6 +202,26 @@ final class RatisGroups {
         close(id, true);
     }
 
+    /** Quarantines a replica whose group has gone on with another history. */
+    void outvote(RatisGroup<?> group) throws IOException {
+        UUID id = group.groupId();
+        if (group.equals(groups.get(id))) {
+            long committed = group.history().read().committed();
+            close(id, false);
+            replicas.outvote(id, committed, clock.get());
+        }
+    }
+
+    /** See {@link RaftHost#outvotedGroups}. */
+    Map<UUID, String> outvoted() {
+        return replicas.outvoted();
+    }
+
+    /** See {@link RaftHost#discardOutvoted}. */
+    void discardOutvoted(UUID id) throws IOException {
+        replicas.discardOutvoted(id);
+    }
+
     /** Opens a group's state machine for Ratis, unless the replica proves to be lost. */
     private boolean openIfSound(UUID id) throws IOException {
         ReplicatedStateMachine<?> machine = stateMachines.open(id);

@@ -51,6 +51,7 @@ public final class RatisHost implements RaftHost {
     private final ExecutorService management;
     private final ExecutorService checkpoints;
     private final RatisGroups groups;
+    private final Histories histories;
     private final AtomicBoolean failed = new AtomicBoolean();
     private final AtomicBoolean closed = new AtomicBoolean();
     private volatile RaftServer server;
@@ -77,6 +78,8 @@ public final class RatisHost implements RaftHost {
         this.management = executor("mirach-groups-" + shortId);
         this.checkpoints = executor("mirach-checkpoint-" + shortId);
         this.groups = new RatisGroups(replicas, stateMachines, this::now, new ServedHere());
+        this.histories =
+                new Histories("mirach-history-" + shortId, groups, timer::nanoTime, this::outvoted);
     }
 
     private static ExecutorService executor(String name) {
@@ -156,13 +159,15 @@ public final class RatisHost implements RaftHost {
                                                 new VoteGuard(
                                                         config.storageDir(),
                                                         this::failed,
-                                                        new GuardedReplicas(groups)))))
+                                                        new GuardedReplicas(groups)),
+                                                histories)))
                         .setStateMachineRegistry(groups::open)
                         .setOption(RaftStorage.StartupOption.RECOVER)
                         .build();
         server.start();
         groups.serve(server);
         leases.start();
+        histories.start();
         timer.schedule(this::watch, WATCH_INTERVAL_NANOS);
     }
 
@@ -234,6 +239,30 @@ public final class RatisHost implements RaftHost {
     @Override
     public CompletableFuture<Void> removeGroup(UUID groupId, long configuration) {
         return manage(() -> groups.remove(groupId, configuration));
+    }
+
+    private void outvoted(RatisGroup<?> group) {
+        manage(() -> groups.outvote(group))
+                .whenComplete(
+                        (done, failure) -> {
+                            if (failure != null) {
+                                failed(
+                                        "The outvoted replica of "
+                                                + group.groupId()
+                                                + " could not be quarantined",
+                                        failure);
+                            }
+                        });
+    }
+
+    @Override
+    public Map<UUID, String> outvotedGroups() {
+        return groups.outvoted();
+    }
+
+    @Override
+    public CompletableFuture<Void> discardOutvoted(UUID groupId) {
+        return manage(() -> groups.discardOutvoted(groupId));
     }
 
     private interface GroupTask {
@@ -313,6 +342,7 @@ public final class RatisHost implements RaftHost {
         }
         groups.beginClose();
         management.shutdown();
+        histories.close();
         if (server != null) {
             try {
                 server.close();

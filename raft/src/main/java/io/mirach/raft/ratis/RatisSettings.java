@@ -2,6 +2,7 @@ package io.mirach.raft.ratis;
 
 import io.mirach.raft.RaftHostConfig;
 import io.mirach.raft.ratis.disk.RecycledSegments;
+import io.mirach.raft.ratis.peer.History;
 import io.mirach.raft.ratis.peer.HostPort;
 import io.mirach.raft.ratis.peer.PeerSettings;
 import io.mirach.raft.ratis.peer.PeerTransport;
@@ -103,7 +104,7 @@ final class RatisSettings {
         RaftServerConfigKeys.Log.Appender.setInstallSnapshotEnabled(properties, false);
     }
 
-    static PeerSettings peers(RaftHostConfig config, VoteGuard guard) {
+    static PeerSettings peers(RaftHostConfig config, VoteGuard guard, History.Source histories) {
         HostPort address = HostPort.parse(config.address());
         // Entries are gathered up to the limit, and one may go over it.
         long message = 2 * messageBytes(config) + (1 << 20);
@@ -113,6 +114,7 @@ final class RatisSettings {
                 Math.toIntExact(message),
                 config.electionTimeoutMax().toMillis(),
                 guard,
+                histories,
                 config.connections());
     }
 

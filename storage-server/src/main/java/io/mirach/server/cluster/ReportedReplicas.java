@@ -78,7 +78,11 @@ public final class ReportedReplicas {
     private static ReplicaStatus.Follower steady(ReplicaStatus.Follower follower) {
         return follower.lastContactMs() < IN_CONTACT_MS
                 ? new ReplicaStatus.Follower(
-                        follower.peer(), follower.matchIndex(), 0, follower.needsBackfill())
+                        follower.peer(),
+                        follower.matchIndex(),
+                        0,
+                        follower.needsBackfill(),
+                        follower.distrust())
                 : follower;
     }
 }

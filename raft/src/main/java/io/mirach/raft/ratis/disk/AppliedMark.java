@@ -19,7 +19,7 @@ import java.util.UUID;
  * not taken for one that never was.
  *
  * <p>The file is mapped into memory: a store per entry costs nothing, and the number survives the
- * process. After a power cut it may be older, by as long as the kernel keeps changed pages.
+ * process. After a power cut it may be as old as the last {@link #sync}.
  *
  * <p>{@link #raise} is called by one thread at a time.
  */
@@ -29,10 +29,12 @@ public final class AppliedMark {
     private static final int CHECK_BITS = 16;
 
     private final MappedByteBuffer file;
+    private final long found;
     private long index;
 
     private AppliedMark(MappedByteBuffer file, long index) {
         this.file = file;
+        this.found = index;
         this.index = index;
     }
 
@@ -67,6 +69,16 @@ public final class AppliedMark {
             index = appliedIndex;
             file.putLong(0, encode(appliedIndex));
         }
+    }
+
+    /** What the mark said when it was opened. */
+    public long found() {
+        return found;
+    }
+
+    /** Blocks; any thread. */
+    public void sync() {
+        file.force();
     }
 
     static boolean exists(Path storageDir, UUID group) {

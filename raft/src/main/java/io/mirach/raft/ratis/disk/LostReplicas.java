@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.BinaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -26,10 +27,14 @@ import java.util.regex.Pattern;
  */
 final class LostReplicas {
     static final String REASON_FILE = "reason.txt";
+
+    /** Begins the reason of a replica that was outvoted. */
+    static final String OUTVOTED = "outvoted at ";
+
     private static final String LOST = "lost-";
     private static final String REPLACED = "replaced-";
     private static final String UUID_PATTERN = "[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}";
-    private static final Pattern NAME = Pattern.compile(LOST + "(" + UUID_PATTERN + ")-.*");
+    private static final Pattern NAME = Pattern.compile("[a-z]+-(" + UUID_PATTERN + ")-.*");
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss.SSS'Z'").withZone(ZoneOffset.UTC);
 
@@ -66,6 +71,28 @@ final class LostReplicas {
             }
         }
         return found;
+    }
+
+    /** The groups of which an outvoted replica is kept, replaced or not, with the newest reason. */
+    static Map<UUID, String> outvoted(Path storageDir) throws IOException {
+        Map<UUID, String> found = new TreeMap<>();
+        try (DirectoryStream<Path> directories =
+                Files.newDirectoryStream(storageDir, "{" + LOST + "," + REPLACED + "}*")) {
+            for (Path directory : directories) {
+                Matcher name = NAME.matcher(directory.getFileName().toString());
+                if (name.matches() && isOutvoted(directory)) {
+                    found.merge(
+                            UUID.fromString(name.group(1)),
+                            reason(directory),
+                            BinaryOperator.maxBy(Comparator.naturalOrder()));
+                }
+            }
+        }
+        return found;
+    }
+
+    static boolean isOutvoted(Path directory) throws IOException {
+        return reason(directory).startsWith(OUTVOTED);
     }
 
     static String reason(Path directory) throws IOException {

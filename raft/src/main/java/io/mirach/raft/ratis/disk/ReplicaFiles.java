@@ -2,12 +2,14 @@ package io.mirach.raft.ratis.disk;
 
 import io.mirach.raft.DurableFiles;
 import io.mirach.raft.LogPosition;
+import io.mirach.raft.ReplicaLostException;
 import io.mirach.raft.ReplicatedStateMachine;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -28,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * written when it died: it may have acknowledged what it no longer has, so it must not vote. It is
  * set aside whole. Its state machine's data stays as it is.
  *
- * <p>{@link #lost} is called by any thread, all else by one at a time.
+ * <p>{@link #lost} and {@link #outvoted} are called by any thread, all else by one at a time.
  */
 public final class ReplicaFiles {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaFiles.class);
@@ -37,10 +39,12 @@ public final class ReplicaFiles {
 
     private final Path storageDir;
     private final Map<UUID, String> lost;
+    private final Map<UUID, String> outvoted;
 
-    private ReplicaFiles(Path storageDir, Map<UUID, String> lost) {
+    private ReplicaFiles(Path storageDir, Map<UUID, String> lost) throws IOException {
         this.storageDir = storageDir;
         this.lost = lost;
+        this.outvoted = new ConcurrentHashMap<>(LostReplicas.outvoted(storageDir));
     }
 
     /** Finishes removals that were cut off. Blocks. */
@@ -105,6 +109,37 @@ public final class ReplicaFiles {
                 group,
                 because,
                 kept);
+    }
+
+    /** Quarantines a replica whose group has gone on without some of its committed entries. */
+    public void outvote(UUID group, long committed, Instant now) throws IOException {
+        String reason =
+                LostReplicas.OUTVOTED
+                        + now.truncatedTo(ChronoUnit.SECONDS)
+                        + ": it had applied the log up to entry "
+                        + committed
+                        + ", and the others went on without the end of that";
+        // First, so that nobody takes it for a lost replica whose state can be used.
+        outvoted.put(group, reason);
+        lose(group, reason, now);
+    }
+
+    /** The groups of which an outvoted replica is kept, with the reasons. */
+    public Map<UUID, String> outvoted() {
+        return Map.copyOf(outvoted);
+    }
+
+    /** Deletes them; not while the group is lost here, which only their files say. */
+    public void discardOutvoted(UUID group) throws IOException {
+        if (lost.containsKey(group)) {
+            throw new ReplicaLostException(group, "it has to be rebuilt first");
+        }
+        for (Path kept : LostReplicas.of(storageDir, group)) {
+            if (LostReplicas.isOutvoted(kept)) {
+                RemovedGroups.delete(storageDir, kept);
+            }
+        }
+        outvoted.remove(group);
     }
 
     private void verify(UUID group, LogPosition durable, LogPosition logBase)
@@ -214,14 +249,20 @@ public final class ReplicaFiles {
         return Files.exists(storageDir.resolve(group.toString()));
     }
 
-    /** A group is to have no replica here any more: deletes its files, those set aside too. */
+    /**
+     * A group is to have no replica here any more: deletes its files, those set aside too, unless
+     * they were outvoted.
+     */
     public void remove(UUID group) throws IOException {
         // First, so that a removal that is cut off does not look like a log that has vanished.
         AppliedMark.delete(storageDir, group);
         RemovedGroups.delete(storageDir, storageDir.resolve(group.toString()));
         for (Path kept : LostReplicas.of(storageDir, group)) {
-            RemovedGroups.delete(storageDir, kept);
+            if (!LostReplicas.isOutvoted(kept)) {
+                RemovedGroups.delete(storageDir, kept);
+            }
         }
+        LostReplicas.replaced(storageDir, group);
         lost.remove(group);
     }
 }

@@ -5,15 +5,16 @@ import io.mirach.raft.ratis.peer.AppendWindow.Sent;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
-import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
@@ -52,6 +53,7 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
     }
 
     private final PeerLink link;
+    private final FollowerPast past;
     private final AtomicBoolean due = new AtomicBoolean();
     private volatile long callId;
     private volatile boolean needsBackfill;
@@ -72,9 +74,14 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
     private long noticedNanos;
 
     PeerAppender(
-            RaftServer.Division server, LeaderState leader, FollowerInfo follower, PeerLink link) {
+            RaftServer.Division server,
+            LeaderState leader,
+            FollowerInfo follower,
+            PeerLink link,
+            Supplier<CompletableFuture<Boolean>> contradicts) {
         super(server, leader, follower);
         this.link = link;
+        this.past = new FollowerPast(follower, link.loop(), contradicts);
         this.reader =
                 new EntryReader(
                         getRaftLog()::get,
@@ -86,11 +93,13 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
 
     public ReplicaStatus.Follower status(UUID peer) {
         FollowerInfo follower = getFollower();
+        boolean votes = getServer().getRaftConf().getPeer(follower.getId()) != null;
         return new ReplicaStatus.Follower(
                 peer,
                 follower.getMatchIndex(),
                 follower.getLastRpcResponseTime().elapsedTimeMs(),
-                needsBackfill);
+                needsBackfill || past.contradicts(),
+                isRunning() ? past.distrust(votes) : Optional.empty());
     }
 
     // ---- LogAppender ----
@@ -189,6 +198,7 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
 
     @Override
     public void lost() {
+        past.disconnected();
         window.narrow();
         noticeInFlight = false;
         // What was in flight may not have arrived.
@@ -203,14 +213,14 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
         }
         long wait = MAX_TICK_MILLIS;
         try {
-            if (!link.isUp()) {
+            if (!past.agrees()) {
                 // Known also of a follower that is away.
                 needsBackfill = shouldNotifyToInstallSnapshot() != null;
             }
             send();
             CaughtUpMembers.mark(getLeaderState(), getFollower(), getServer().getRaftConf());
             getLeaderState().checkHealth(getFollower());
-            if (link.isUp()) {
+            if (past.agrees()) {
                 wait = Math.max(MIN_TICK_MILLIS, Math.min(wait, getHeartbeatWaitTimeMs()));
             }
         } catch (RuntimeException e) {
@@ -225,6 +235,13 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
         due.set(false);
         if (!isRunning()) {
             link.detach(this);
+            return;
+        }
+        if (!past.agrees()) {
+            stalled = true;
+            if (link.isUp() && !pausing()) {
+                past.compare(this::send, this::error);
+            }
             return;
         }
         try {
@@ -312,6 +329,7 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
 
     private final class AppendAnswer implements PeerLink.Answer {
         private final Sent sent;
+        private final long acknowledged = getFollower().getMatchIndex();
 
         AppendAnswer(Sent sent) {
             this.sent = sent;
@@ -330,7 +348,7 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
             switch (reply.getResult()) {
                 case SUCCESS -> success(reply);
                 case NOT_LEADER -> notLeader(sent, reply);
-                case INCONSISTENCY -> inconsistent(sent, reply);
+                case INCONSISTENCY -> inconsistent(sent, acknowledged, reply);
                 default -> throw new IOException("an unknown result: " + reply.getResult());
             }
             getLeaderState().onAppendEntriesReply(PeerAppender.this, reply);
@@ -398,11 +416,12 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
         error();
     }
 
-    private void inconsistent(Sent sent, AppendEntriesReplyProto reply) {
+    private void inconsistent(Sent sent, long acknowledged, AppendEntriesReplyProto reply) {
         if (!window.isCurrent(sent)) {
             return; // It came behind one that has been dealt with.
         }
         window.reset();
+        past.refused(acknowledged, reply);
         getFollower()
                 .setNextIndex(
                         getNextIndexForInconsistency(sent.firstIndex(), reply.getNextIndex()));
@@ -439,8 +458,11 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
                         noticeInFlight = false;
                         getFollower().updateLastRpcResponseTime();
                         if (isRunning()) {
-                            noticeAnswered(
-                                    PeerFrame.decode(InstallSnapshotReplyProto.parser(), body));
+                            new NoticeAnswers(PeerAppender.this)
+                                    .take(
+                                            PeerFrame.decode(
+                                                    InstallSnapshotReplyProto.parser(), body));
+                            send();
                         }
                     }
 
@@ -450,39 +472,5 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
                         LOG.debug("{}: {}", PeerAppender.this, cause.getMessage());
                     }
                 });
-    }
-
-    private void noticeAnswered(InstallSnapshotReplyProto reply) {
-        FollowerInfo follower = getFollower();
-        switch (reply.getResult()) {
-            case ALREADY_INSTALLED, SNAPSHOT_INSTALLED -> {
-                long index = reply.getSnapshotIndex();
-                follower.setSnapshotIndex(index);
-                follower.setAttemptedToInstallSnapshot();
-                getLeaderState().onFollowerCommitIndex(follower, index);
-                follower.updateNextIndex(index + 1);
-                if (reply.getResult() == InstallSnapshotResult.SNAPSHOT_INSTALLED
-                        && index + 1 >= getRaftLog().getStartIndex()) {
-                    notifyInstalled(InstallSnapshotResult.SUCCESS, index);
-                }
-            }
-            case SUCCESS -> follower.setAttemptedToInstallSnapshot();
-            case SNAPSHOT_UNAVAILABLE -> {
-                follower.setAttemptedToInstallSnapshot();
-                notifyInstalled(
-                        InstallSnapshotResult.SNAPSHOT_UNAVAILABLE, RaftLog.INVALID_LOG_INDEX);
-            }
-            case NOT_LEADER -> onFollowerTerm(reply.getTerm());
-            case IN_PROGRESS -> {}
-            default -> LOG.warn("{}: the follower answered {}", this, reply.getResult());
-        }
-        send();
-    }
-
-    private void notifyInstalled(InstallSnapshotResult result, long index) {
-        getServer()
-                .getStateMachine()
-                .event()
-                .notifySnapshotInstalled(result, index, getFollower().getPeer());
     }
 }

@@ -6,6 +6,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.com.google.protobuf.BytesValue;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
@@ -33,6 +35,7 @@ final class PeerFrame {
     /** Body: two peer ids. */
     static final byte HELLO = 0x4d;
 
+    /** Body: empty, or one byte from hosts that answer {@link #HISTORY} and {@link #PROBE}. */
     static final byte WELCOME = 1;
 
     /** Body: UTF-8 text. */
@@ -44,6 +47,15 @@ final class PeerFrame {
 
     /** The log no longer has what the follower lacks. */
     static final byte NOTIFY_SNAPSHOT = 0x13;
+
+    /** Asks for a replica's {@link History}. */
+    static final byte HISTORY = 0x14;
+
+    /** Request and reply are {@link #PADDING}. */
+    static final byte PROBE = 0x15;
+
+    /** Larger than a jumbo frame. */
+    static final MessageLite PADDING = BytesValue.of(ByteString.copyFrom(new byte[10_000]));
 
     static final byte REPLY = 0x20;
 
@@ -82,7 +94,7 @@ final class PeerFrame {
     }
 
     static ByteBuf welcome(ByteBufAllocator allocator) {
-        return header(allocator, WELCOME, VERSION, 0);
+        return header(allocator, WELCOME, VERSION, 1).writeByte(1);
     }
 
     private static ByteBuf header(ByteBufAllocator allocator, byte kind, long call, int size) {

@@ -16,11 +16,13 @@ import java.net.ProtocolException;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,7 +31,12 @@ import org.slf4j.LoggerFactory;
  * The connection on which this host asks one peer. It is made when somebody needs it, and made
  * again while appenders are attached. Many requests are in flight at once.
  *
- * <p>Confined to its event loop, except for {@link #loop}, {@link #address} and {@link #call}.
+ * <p>A large probe goes first, and again every few seconds. Where only small packets pass, it holds
+ * up the heartbeats and votes behind it: a host that cannot move data neither stays nor becomes a
+ * leader.
+ *
+ * <p>Confined to its event loop, except for {@link #loop}, {@link #address}, {@link #call} and
+ * {@link #history}.
  */
 final class PeerLink {
     private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
@@ -40,6 +47,7 @@ final class PeerLink {
     // connection is back sooner than TCP's next try, which comes after ever longer pauses.
     private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
     private static final long WATCH_MILLIS = 500;
+    private static final long PROBE_NANOS = TimeUnit.SECONDS.toNanos(5);
     // A few large entries may wait for the socket; more waits in the log.
     private static final WriteBufferWaterMark WRITE_BUFFER =
             new WriteBufferWaterMark(512 << 10, 2 << 20);
@@ -89,6 +97,10 @@ final class PeerLink {
     private boolean wasUp = true; // So that the first failure is told.
     private boolean closed;
     private Channel channel;
+    // Older releases answer neither probes nor questions for histories.
+    private boolean answersChecks;
+    private boolean probing;
+    private long probedNanos;
     private long lastCall;
     private long silentSince;
     private long backoffMillis = MIN_BACKOFF_MILLIS;
@@ -130,21 +142,37 @@ final class PeerLink {
      * @return completes with the reply's body, on the loop, or exceptionally with an IOException
      */
     CompletableFuture<byte[]> call(byte kind, MessageLite request) {
-        CompletableFuture<byte[]> reply = new CompletableFuture<>();
-        Answer answer =
-                new Answer() {
-                    @Override
-                    public void reply(byte[] body) {
-                        reply.complete(body);
-                    }
+        return ask(answer -> sendOrFail(kind, request, answer));
+    }
 
-                    @Override
-                    public void failed(IOException cause) {
-                        reply.completeExceptionally(cause);
+    /** As {@link #call}; empty from a peer of an older release. */
+    CompletableFuture<Optional<byte[]>> history(MessageLite request) {
+        return ask(answer -> {
+                    if (isUp() && !answersChecks) {
+                        answer.reply(new byte[0]);
+                    } else {
+                        sendOrFail(PeerFrame.HISTORY, request, answer);
                     }
-                };
+                })
+                .thenApply(body -> body.length == 0 ? Optional.empty() : Optional.of(body));
+    }
+
+    private record Awaited(CompletableFuture<byte[]> future) implements Answer {
+        @Override
+        public void reply(byte[] body) {
+            future.complete(body);
+        }
+
+        @Override
+        public void failed(IOException cause) {
+            future.completeExceptionally(cause);
+        }
+    }
+
+    private CompletableFuture<byte[]> ask(Consumer<Awaited> send) {
+        CompletableFuture<byte[]> reply = new CompletableFuture<>();
         try {
-            loop.execute(() -> whenConnected(() -> sendOrFail(kind, request, answer)));
+            loop.execute(() -> whenConnected(() -> send.accept(new Awaited(reply))));
         } catch (RejectedExecutionException e) {
             reply.completeExceptionally(new IOException("this host is closed", e));
         }
@@ -162,6 +190,9 @@ final class PeerLink {
 
     private void sendOrFail(byte kind, MessageLite request, Answer answer) {
         if (isUp()) {
+            if (isProbeDue()) {
+                probe();
+            }
             send(kind, request, answer);
         } else {
             answer.failed(new ConnectException("no connection to " + peer + " at " + address));
@@ -230,14 +261,35 @@ final class PeerLink {
         state = State.UP;
         backoffMillis = MIN_BACKOFF_MILLIS;
         silentSince = System.nanoTime();
-        if (!wasUp) {
-            LOG.info("Connected to peer {} at {}", peer, address);
+        if (answersChecks) {
+            probe();
+        } else {
+            works();
         }
-        wasUp = true;
         Channel watched = channel;
         loop.schedule(() -> watch(watched), WATCH_MILLIS, TimeUnit.MILLISECONDS);
         runOnceConnected();
         List.copyOf(users).forEach(User::ready);
+    }
+
+    private boolean isProbeDue() {
+        return answersChecks && !probing && System.nanoTime() - probedNanos > PROBE_NANOS;
+    }
+
+    private void probe() {
+        probing = true;
+        probedNanos = System.nanoTime();
+        CompletableFuture<byte[]> echo = new CompletableFuture<>();
+        echo.thenRun(this::works);
+        send(PeerFrame.PROBE, PeerFrame.PADDING, new Awaited(echo));
+    }
+
+    private void works() {
+        probing = false;
+        if (!wasUp) {
+            LOG.info("Connected to peer {} at {}", peer, address);
+        }
+        wasUp = true;
     }
 
     private void watch(Channel watched) {
@@ -245,8 +297,13 @@ final class PeerLink {
             return;
         }
         if (!waiting.isEmpty() && System.nanoTime() - silentSince > SILENCE_NANOS) {
-            down(watched, "it answers nothing");
+            down(
+                    watched,
+                    "it answers nothing" + (probing ? ", or large packets are lost (MTU)" : ""));
             return;
+        }
+        if (!users.isEmpty() && isProbeDue()) {
+            probe();
         }
         loop.schedule(() -> watch(watched), WATCH_MILLIS, TimeUnit.MILLISECONDS);
     }
@@ -326,6 +383,7 @@ final class PeerLink {
                 throw new ProtocolException("it does not speak version " + PeerFrame.VERSION);
             }
             greeted = true;
+            answersChecks = body.length > 0;
             allow(settings.maxMessageBytes());
             up();
         }

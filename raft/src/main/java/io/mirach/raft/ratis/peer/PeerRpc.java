@@ -18,12 +18,16 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Collection;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
@@ -33,6 +37,7 @@ import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionReplyProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.rpc.RpcType;
@@ -41,6 +46,7 @@ import org.apache.ratis.server.RaftServerRpc;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 import org.apache.ratis.thirdparty.com.google.protobuf.Parser;
+import org.apache.ratis.util.ProtoUtils;
 
 /**
  * One host's connections: a {@link PeerServer} that answers, on one event loop, and a {@link
@@ -161,6 +167,7 @@ final class PeerRpc implements RaftServerRpc {
     @Override
     public RequestVoteReplyProto requestVote(RequestVoteRequestProto request) throws IOException {
         settings.guard().asking(request);
+        requireSameHistory(request.getServerRequest());
         RequestVoteReplyProto reply =
                 call(
                         PeerFrame.VOTE,
@@ -168,6 +175,47 @@ final class PeerRpc implements RaftServerRpc {
                         request,
                         RequestVoteReplyProto.parser());
         return settings.guard().answered(request, reply);
+    }
+
+    /**
+     * Terms and indexes of two histories say nothing about each other, so no vote rests on them.
+     */
+    private void requireSameHistory(RaftRpcRequestProto header) throws IOException {
+        UUID group = VoteGuard.group(header);
+        History own = settings.histories().of(group);
+        Optional<byte[]> told = await(header, link -> link.history(header));
+        if (told.isPresent()) {
+            UUID voter = UUID.fromString(header.getReplyId().toStringUtf8());
+            History voters = History.decode(told.get());
+            boolean contradicts = own.contradicts(voters);
+            settings.histories().compared(group, voter, voters, contradicts);
+            if (contradicts) {
+                throw new IOException("peer " + voter + " has another history of " + group);
+            }
+        }
+    }
+
+    /** Whether a follower's history contradicts that of its leader here. */
+    CompletableFuture<Boolean> contradicts(RaftGroupId group, FollowerInfo follower) {
+        RaftRpcRequestProto header =
+                RaftRpcRequestProto.newBuilder()
+                        .setReplyId(follower.getId().toByteString())
+                        .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(group))
+                        .build();
+        return link(follower)
+                .history(header)
+                .thenApplyAsync(
+                        told -> {
+                            try {
+                                return told.isPresent()
+                                        && settings.histories()
+                                                .of(group.getUuid())
+                                                .contradicts(History.decode(told.get()));
+                            } catch (IOException e) {
+                                throw new CompletionException(e);
+                            }
+                        },
+                        server.threads());
     }
 
     @Override
@@ -193,16 +241,18 @@ final class PeerRpc implements RaftServerRpc {
     private <M> M call(
             byte kind, RaftRpcRequestProto header, MessageLite request, Parser<M> replyParser)
             throws IOException {
+        return PeerFrame.decode(replyParser, await(header, link -> link.call(kind, request)));
+    }
+
+    private <T> T await(RaftRpcRequestProto header, Function<PeerLink, CompletableFuture<T>> call)
+            throws IOException {
         String peer = header.getReplyId().toStringUtf8();
         PeerLink link = links.get(UUID.fromString(peer));
         if (link == null) {
             throw new IOException("peer " + peer + " is not known");
         }
         try {
-            return PeerFrame.decode(
-                    replyParser,
-                    link.call(kind, request)
-                            .get(settings.callTimeoutMillis(), TimeUnit.MILLISECONDS));
+            return call.apply(link).get(settings.callTimeoutMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             InterruptedIOException interrupted = new InterruptedIOException("interrupted");

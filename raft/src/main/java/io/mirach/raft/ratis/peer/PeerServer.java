@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.net.ProtocolException;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -124,6 +125,11 @@ final class PeerServer {
         }
     }
 
+    /** For what may wait. */
+    Executor threads() {
+        return threads;
+    }
+
     void close() {
         Channel open = listening;
         if (open != null) {
@@ -152,6 +158,14 @@ final class PeerServer {
             }
             switch (kind) {
                 case PeerFrame.APPEND -> append(call, body);
+                case PeerFrame.PROBE -> reply(call, PeerFrame.PADDING);
+                case PeerFrame.HISTORY -> {
+                    var request = PeerFrame.decode(RaftRpcRequestProto.parser(), body);
+                    later(
+                            call,
+                            request,
+                            () -> settings.histories().of(VoteGuard.group(request)).encode());
+                }
                 case PeerFrame.VOTE -> {
                     var request = PeerFrame.decode(RequestVoteRequestProto.parser(), body);
                     later(

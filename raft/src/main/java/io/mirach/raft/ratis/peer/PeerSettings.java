@@ -20,4 +20,5 @@ public record PeerSettings(
         int maxMessageBytes,
         long callTimeoutMillis,
         VoteGuard guard,
+        History.Source histories,
         PeerConnections connections) {}

@@ -55,7 +55,13 @@ public final class PeerTransportFactory implements ServerFactory {
     public LogAppender newLogAppender(
             RaftServer.Division server, LeaderState leader, FollowerInfo follower) {
         PeerRpc rpc = (PeerRpc) server.getRaftServer().getServerRpc();
-        PeerAppender appender = new PeerAppender(server, leader, follower, rpc.link(follower));
+        PeerAppender appender =
+                new PeerAppender(
+                        server,
+                        leader,
+                        follower,
+                        rpc.link(follower),
+                        () -> rpc.contradicts(server.getMemberId().getGroupId(), follower));
         if (server.getStateMachine() instanceof PeerAppender.Listener listener) {
             listener.addAppender(appender);
         }

@@ -136,7 +136,7 @@ public final class VoteGuard {
         return locks[Math.floorMod(group(request).hashCode(), locks.length)];
     }
 
-    private static UUID group(RaftRpcRequestProto request) {
+    static UUID group(RaftRpcRequestProto request) {
         return ProtoUtils.toRaftGroupId(request.getRaftGroupId()).getUuid();
     }
 

@@ -11,6 +11,7 @@ import io.netty.buffer.ByteBufAllocator;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -99,10 +100,21 @@ class PeerRpcTest {
                                             @Override
                                             public void asks(UUID groupId) {}
                                         }),
+                                new EmptyHistories(),
                                 PeerConnections.PLAIN));
         open.add(rpc);
         rpc.start();
         return rpc;
+    }
+
+    private static final class EmptyHistories implements History.Source {
+        @Override
+        public History of(UUID group) {
+            return new History(0, false, -1, List.of());
+        }
+
+        @Override
+        public void compared(UUID group, UUID voter, History voters, boolean contradicts) {}
     }
 
     private RequestVoteRequestProto vote(UUID to) {
@@ -221,6 +233,47 @@ class PeerRpcTest {
                     .hasMessageContaining("answers nothing");
             done.countDown();
         }
+    }
+
+    @Test
+    void noVoteIsWonOverAPathThatLosesLargePackets() throws Exception {
+        int port = LoopbackPorts.findFree(1);
+        rpc(answerer, port);
+        PeerRpc asking = rpc(asker, LoopbackPorts.findFree(1));
+        try (ServerSocket path = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            new Thread(() -> passSmallFrames(path, port)).start();
+            knows(asking, answerer, path.getLocalPort());
+
+            assertThatThrownBy(() -> asking.requestVote(vote(answerer)))
+                    .hasMessageContaining("large packets are lost");
+            assertThat(votes).hasValue(0);
+        }
+    }
+
+    /** As with TCP, nothing passes behind a frame that is lost. */
+    private static void passSmallFrames(ServerSocket path, int port) {
+        try (Socket from = path.accept();
+                Socket to = new Socket(InetAddress.getLoopbackAddress(), port)) {
+            boolean passes = true;
+            while (passes) {
+                passes = passIfSmall(from, to) && passIfSmall(to, from);
+            }
+            from.getInputStream().readAllBytes();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static boolean passIfSmall(Socket from, Socket to) throws IOException {
+        DataInputStream in = new DataInputStream(from.getInputStream());
+        byte[] frame = in.readNBytes(in.readInt());
+        if (frame.length > 8000) {
+            return false;
+        }
+        DataOutputStream out = new DataOutputStream(to.getOutputStream());
+        out.writeInt(frame.length);
+        out.write(frame);
+        return true;
     }
 
     /** Sends bytes to a host; returns whether it closed the connection by itself. */

@@ -1,0 +1,58 @@
+package io.mirach.raft.ratis.peer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mirach.raft.ratis.peer.History.Span;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class HistoryTest {
+    private static final Span COMMON = new Span(1, 0, 10, 7);
+
+    private static History follower(long term, long committed, Span... spans) {
+        return new History(term, false, committed, List.of(spans));
+    }
+
+    private static History leader(long term, long committed, Span... spans) {
+        return new History(term, true, committed, List.of(spans));
+    }
+
+    @Test
+    void onlyEntriesThatWereNotCommittedMayBeOverwritten() {
+        History leader = leader(2, 10, COMMON, new Span(2, 11, 30, 8));
+        assertThat(leader.contradicts(follower(1, 10, new Span(1, 0, 20, 7)))).isFalse();
+        assertThat(leader.contradicts(follower(1, 11, new Span(1, 0, 20, 7)))).isTrue();
+    }
+
+    @Test
+    void aDeposedLeaderMayLackWhatWasCommittedLater() {
+        // Figure 8 of the Raft paper: entry 11 of term 2 is committed in term 4.
+        History deposed = leader(3, 10, COMMON, new Span(3, 11, 11, 9));
+        assertThat(
+                        deposed.contradicts(
+                                follower(
+                                        4,
+                                        12,
+                                        COMMON,
+                                        new Span(2, 11, 11, 8),
+                                        new Span(4, 12, 12, 8))))
+                .isFalse();
+    }
+
+    @Test
+    void aTermHasOneLeaderWhoHasAllOfIt() {
+        History witness = follower(2, 20, COMMON, new Span(2, 11, 20, 8));
+        assertThat(witness.contradicts(leader(2, 900, new Span(2, 800, 900, 8)))).isFalse();
+        assertThat(witness.contradicts(leader(2, 900, new Span(2, 800, 900, 9)))).isTrue();
+        assertThat(witness.contradicts(leader(2, 11, COMMON, new Span(2, 11, 11, Span.UNKNOWN))))
+                .isTrue();
+    }
+
+    @Test
+    void aHigherTermDoesNotExcuseOtherCommittedEntries() {
+        assertThat(
+                        follower(5, 20, COMMON, new Span(5, 11, 20, 8))
+                                .contradicts(follower(2, 11, COMMON, new Span(2, 11, 11, 9))))
+                .isTrue();
+    }
+}
