@@ -348,7 +348,8 @@ final class ClusterClient implements MirachClient {
                                 ClusterLevel.TOLD,
                                 plainClients == 0
                                         ? OptionalInt.empty()
-                                        : OptionalInt.of(plainClients)),
+                                        : OptionalInt.of(plainClients),
+                                routing.stalls()),
                         REGISTER_TIMEOUT,
                         REGISTER_TIMEOUT)
                 .thenAccept(ByteBuf::release);

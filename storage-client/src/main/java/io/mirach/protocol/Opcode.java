@@ -69,7 +69,9 @@ public enum Opcode {
     /** Which of some read leases the receiver has given up; bodies as of LEASE_CLAIMS. */
     LEASES_GIVEN_UP(67, Permission.REPLICATE),
     /** What time it is at the receiver, a member of the meta group. */
-    READ_CLOCK(68, Permission.REPLICATE);
+    READ_CLOCK(68, Permission.REPLICATE),
+    /** Delete the log that the receiver keeps of an outvoted replica. */
+    DISCARD_OUTVOTED(72, Permission.REPLICATE);
 
     private final int number;
     private final Permission permission;

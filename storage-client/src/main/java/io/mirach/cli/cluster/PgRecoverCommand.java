@@ -73,12 +73,15 @@ final class PgRecoverCommand extends ChangeCommand {
     @Option(
             names = "--discard-old",
             description =
-                    "After a recovery, when all is checked: delete what the group was before, and"
+                    "After a recovery or WRITES_LOST, when all is checked: delete what the group was before, and"
                             + " tell of it no more in 'mirach status'.")
     boolean discardOld;
 
     private int number() {
-        return PgVerifyCommand.number(group);
+        // The meta group cannot be recovered, but it can have an outvoted replica.
+        return discardOld && List.of("pg0", "meta").contains(group)
+                ? 0
+                : PgVerifyCommand.number(group);
     }
 
     private String name() {

@@ -5,10 +5,17 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.ReplicaSet;
+import io.mirach.protocol.Opcode;
+import io.mirach.protocol.cluster.Stalls;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.util.concurrent.EventExecutor;
+import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.DoubleSupplier;
@@ -19,6 +26,8 @@ import java.util.function.Supplier;
  * Thread-safe; never blocks.
  */
 public final class ClusterRouting {
+    // More than a jumbo frame.
+    private static final int PROBE_BYTES = 10_000;
     private static final ReplicaSet NO_REPLICAS = new ReplicaSet(0, List.of());
 
     private final Supplier<ClusterImage> image;
@@ -27,6 +36,7 @@ public final class ClusterRouting {
     private final RoutingConfig config;
     private final DoubleSupplier jitter;
     private final LeaderRouter meta;
+    private final StallWatch stalls = new StallWatch(this::probe);
     private final Map<PlacementGroupId, LeaderRouter> placementGroups = new ConcurrentHashMap<>();
 
     /**
@@ -66,6 +76,23 @@ public final class ClusterRouting {
     public LeaderRouter placementGroup(PlacementGroupId id) {
         LeaderRouter known = placementGroups.get(id);
         return known != null ? known : placementGroups.computeIfAbsent(id, this::newRouter);
+    }
+
+    /** Where requests to placement groups do not get on; to be asked every few seconds. */
+    public Optional<Stalls> stalls() {
+        Map<PlacementGroupId, Duration> waits = new HashMap<>();
+        placementGroups.forEach((id, router) -> waits.put(id, router.longestWait()));
+        return stalls.look(image.get(), waits);
+    }
+
+    private CompletableFuture<?> probe(String address) {
+        return connections
+                .request(
+                        address,
+                        Opcode.PING,
+                        Unpooled.wrappedBuffer(new byte[PROBE_BYTES]),
+                        config.attemptTimeout())
+                .thenAccept(ByteBuf::release);
     }
 
     private LeaderRouter newRouter(PlacementGroupId id) {

@@ -16,8 +16,10 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -68,6 +70,7 @@ public final class LeaderRouter {
 
     private static final class Call {
         final RoutedRequest request;
+        final long begunNanos = System.nanoTime();
         final long deadlineNanos;
         final boolean hasDeadline;
         final CompletableFuture<ByteBuf> result = new CompletableFuture<>();
@@ -81,7 +84,7 @@ public final class LeaderRouter {
         Call(RoutedRequest request, Duration deadline) {
             this.request = request;
             this.hasDeadline = !deadline.isZero();
-            this.deadlineNanos = System.nanoTime() + deadline.toNanos();
+            this.deadlineNanos = begunNanos + deadline.toNanos();
         }
 
         long leftNanos() {
@@ -96,6 +99,9 @@ public final class LeaderRouter {
     private final RoutingConfig config;
     private final DoubleSupplier jitter;
 
+    // Each attempt has a time limit, so a call that hangs comes here, or is parked behind one that
+    // does.
+    private final Set<Call> repeated = ConcurrentHashMap.newKeySet();
     private volatile Optional<Members> members = Optional.empty();
 
     // Guarded by lock.
@@ -141,6 +147,19 @@ public final class LeaderRouter {
     public Optional<UUID> believedLeader() {
         synchronized (lock) {
             return Optional.ofNullable(leader);
+        }
+    }
+
+    /** For how long the oldest call has waited that had to be sent again; zero if there is none. */
+    Duration longestWait() {
+        long now = System.nanoTime();
+        return Duration.ofNanos(
+                repeated.stream().mapToLong(call -> now - call.begunNanos).max().orElse(0));
+    }
+
+    private void repeats(Call call) {
+        if (repeated.add(call)) {
+            call.result.whenComplete((reply, failure) -> repeated.remove(call));
         }
     }
 
@@ -294,6 +313,7 @@ public final class LeaderRouter {
     /** The attempt met no leader (or it is unknown what it met): on to the next. */
     private void failedAttempt(Call call, Optional<Target> target, MirachException e) {
         call.lastFailure = e;
+        repeats(call);
         boolean warn = false;
         synchronized (lock) {
             if (target.isPresent() && target.get().dataDir().equals(leader)) {
@@ -320,6 +340,7 @@ public final class LeaderRouter {
     }
 
     private void pause(Call call) {
+        repeats(call);
         call.quickTries = 0;
         long nanos = config.backoffNanos(call.rounds++, jitter.getAsDouble());
         try {

@@ -16,13 +16,15 @@ import java.util.OptionalInt;
  * @param httpAddress {@code host:port} where it serves metrics, if it does
  * @param level the highest that the sender can work at; empty for 0
  * @param plainClients how many NBD clients on other hosts it serves without TLS; empty for none
+ * @param stalls empty if there are none
  */
 public record RegisterGateway(
         Gateway gateway,
         List<EndedExport> ended,
         Optional<String> httpAddress,
         OptionalInt level,
-        @JsonInclude(JsonInclude.Include.NON_ABSENT) OptionalInt plainClients) {
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) OptionalInt plainClients,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Stalls> stalls) {
     static final int MAX_NAME_CHARS = 255;
     private static final int MAX_URIS_CHARS = 4096;
 
@@ -36,6 +38,16 @@ public record RegisterGateway(
         ended = List.copyOf(ended);
         // Gateways of before do not tell.
         httpAddress = Objects.requireNonNullElse(httpAddress, Optional.empty());
+    }
+
+    /** Without stalls. */
+    public RegisterGateway(
+            Gateway gateway,
+            List<EndedExport> ended,
+            Optional<String> httpAddress,
+            OptionalInt level,
+            OptionalInt plainClients) {
+        this(gateway, ended, httpAddress, level, plainClients, Optional.empty());
     }
 
     /** Of this release, without such clients. */

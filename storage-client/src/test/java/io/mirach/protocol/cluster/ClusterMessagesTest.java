@@ -39,12 +39,12 @@ import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-class ClusterMessagesTest {
+public class ClusterMessagesTest {
     private static final UnpooledByteBufAllocator ALLOCATOR = UnpooledByteBufAllocator.DEFAULT;
     private static final UUID DIR = new UUID(0, 1);
     private static final PlacementGroupId PG = new PlacementGroupId(1);
 
-    private static ClusterImage image(int volumeCount) {
+    public static ClusterImage image(int volumeCount) {
         ReplicaSet replicas = new ReplicaSet(1, List.of(new Replica("node-1", DIR)));
         Map<VolumeId, Volume> volumes = new HashMap<>();
         for (int i = 1; i <= volumeCount; i++) {

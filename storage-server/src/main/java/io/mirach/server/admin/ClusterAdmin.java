@@ -1,6 +1,7 @@
 package io.mirach.server.admin;
 
 import io.mirach.admin.ClusterView;
+import io.mirach.admin.StatusView;
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.model.trust.Caller;
 import io.mirach.protocol.MirachException;
@@ -103,6 +104,11 @@ public final class ClusterAdmin {
     /** The cluster as this node knows it. */
     public ClusterView cluster() {
         return statusAdmin().cluster();
+    }
+
+    /** Empty unless this node leads the meta group. */
+    public Optional<StatusView> health() {
+        return statusAdmin().statusIfKnown();
     }
 
     /** What is in force. */

@@ -14,6 +14,7 @@ import java.util.UUID;
  *
  * @param levels empty from releases of level 0
  * @param reports empty from releases below level 2
+ * @param run empty from releases below level 4
  */
 public record NodeHeartbeat(
         StorageNode node,
@@ -21,7 +22,8 @@ public record NodeHeartbeat(
         List<ReplicaReport> replicas,
         List<Backfill> backfills,
         Optional<Levels> levels,
-        Optional<Reports> reports) {
+        Optional<Reports> reports,
+        Optional<Run> run) {
     public NodeHeartbeat {
         Objects.requireNonNull(node, "node");
         dirs = List.copyOf(dirs);
@@ -36,7 +38,30 @@ public record NodeHeartbeat(
             List<DirUsage> dirs,
             List<ReplicaReport> replicas,
             List<Backfill> backfills) {
-        this(node, dirs, replicas, backfills, Optional.empty(), Optional.empty());
+        this(node, dirs, replicas, backfills, Optional.empty(), Optional.empty(), Optional.empty());
+    }
+
+    /**
+     * The process that sends this, and what it has found.
+     *
+     * @param id random, drawn at its start
+     */
+    public record Run(long id, List<Outvoted> outvoted) {
+        public Run {
+            outvoted = List.copyOf(outvoted);
+        }
+    }
+
+    /** A replica whose group went on without entries that it knew to be committed. */
+    public record Outvoted(UUID dataDir, UUID raftGroupId, String reason) {}
+
+    public NodeHeartbeat with(Run own) {
+        return new NodeHeartbeat(
+                node, dirs, replicas, backfills, levels, reports, Optional.of(own));
+    }
+
+    public List<Outvoted> outvoted() {
+        return run.map(Run::outvoted).orElse(List.of());
     }
 
     /**
@@ -57,7 +82,13 @@ public record NodeHeartbeat(
                 .map(
                         last ->
                                 new NodeHeartbeat(
-                                        node, dirs, last.replicas, backfills, levels, reports));
+                                        node,
+                                        dirs,
+                                        last.replicas,
+                                        backfills,
+                                        levels,
+                                        reports,
+                                        run));
     }
 
     boolean isShort() {

@@ -36,12 +36,6 @@ public final class NodeObservations {
     /** After so long without an announcement a gateway counts as down. */
     public static final long GATEWAY_DOWN_MS = 15_000;
 
-    // Entries that a follower may lack and still be called up to date: what is under way.
-    private static final long CAUGHT_UP_ENTRIES = 256;
-
-    // Longer, and a follower that was current may be gone, though its node was heard a moment ago.
-    private static final long IN_CONTACT_MS = 3_000;
-
     private record Heard(NodeHeartbeat heartbeat, long atNanos) {}
 
     private record HeardGateway(RegisterGateway told, long atNanos) {}
@@ -65,6 +59,9 @@ public final class NodeObservations {
     private final Map<UUID, Long> configurations = new HashMap<>();
     private final HeardReplicas replicas = new HeardReplicas();
     private final SlowDisks slowDisks = new SlowDisks();
+    private final StillReplicas still = new StillReplicas();
+    private final TwinNodes twins = new TwinNodes();
+    private final CutOffNodes cutOff = new CutOffNodes();
     // By data dirs with their addresses: two processes may say to be the same node.
     private final Map<List<DataDir>, Long> heardAt = new HashMap<>();
     private final Map<String, Moved> moved = new HashMap<>();
@@ -90,6 +87,9 @@ public final class NodeObservations {
         madeAnew.clear();
         configurations.clear();
         slowDisks.clear();
+        still.clear();
+        twins.clear();
+        cutOff.clear();
         heardAt.clear();
         moved.clear();
         leadingSinceNanos = nanoTime.getAsLong();
@@ -118,6 +118,8 @@ public final class NodeObservations {
 
     public synchronized void heard(NodeHeartbeat heartbeat) {
         long now = nanoTime.getAsLong();
+        boolean wasUp = isUp(heartbeat.node().name());
+        twins.heard(heartbeat, now);
         nodes.put(heartbeat.node().name(), new Heard(heartbeat, now));
         heardAt.put(heartbeat.node().dataDirs(), now);
         replicas.heard(heartbeat.node().name(), heartbeat.replicas());
@@ -125,7 +127,9 @@ public final class NodeObservations {
         notifyAll();
         for (NodeHeartbeat.ReplicaReport report : heartbeat.replicas()) {
             ReplicaStatus status = report.status();
+            still.heard(report, wasUp, now);
             if (status.role() == ReplicaStatus.Role.LEADER) {
+                suspectDistrusted(status);
                 lastLedNanos.put(status.groupId(), now);
                 Led led = leaders.get(status.groupId());
                 if (led == null || !led.leader().equals(report.dataDir())) {
@@ -133,6 +137,27 @@ public final class NodeObservations {
                 }
             }
         }
+    }
+
+    private void suspectDistrusted(ReplicaStatus leader) {
+        if (!isOutdated(leader)) {
+            for (ReplicaStatus.Follower follower : leader.followers()) {
+                follower.distrust()
+                        .ifPresent(why -> suspect(leader.groupId(), follower.peer(), why));
+            }
+        }
+    }
+
+    public StillReplicas stillReplicas() {
+        return still;
+    }
+
+    public TwinNodes twins() {
+        return twins;
+    }
+
+    public CutOffNodes cutOffNodes() {
+        return cutOff;
     }
 
     /**
@@ -165,11 +190,11 @@ public final class NodeObservations {
         return slowDisks.slow(nanoTime.getAsLong());
     }
 
-    private synchronized boolean isOutdated(ReplicaStatus leader) {
+    synchronized boolean isOutdated(ReplicaStatus leader) {
         return leader.configurationIndex() < configurations.getOrDefault(leader.groupId(), -1L);
     }
 
-    private synchronized boolean isOutdated(StorageNode node, UUID dataDir, UUID raftGroupId) {
+    synchronized boolean isOutdated(StorageNode node, UUID dataDir, UUID raftGroupId) {
         Long since = madeAnew.get(new ClusterSight.Held(dataDir, raftGroupId));
         Heard heard = nodes.get(node.name());
         return since != null && heard != null && heard.atNanos() - since <= 0;
@@ -194,6 +219,22 @@ public final class NodeObservations {
 
     public synchronized void heardGateway(RegisterGateway told) {
         gateways.put(told.gateway().name(), new HeardGateway(told, nanoTime.getAsLong()));
+        List<String> unreachable =
+                told.stalls().stream()
+                        .flatMap(
+                                stalls ->
+                                        nodes.values().stream()
+                                                .map(heard -> heard.heartbeat().node())
+                                                .filter(
+                                                        node ->
+                                                                stalls.unreachable()
+                                                                        .contains(
+                                                                                node
+                                                                                        .nativeAddress())))
+                        .map(StorageNode::name)
+                        .filter(this::isUp)
+                        .toList();
+        cutOff.heard(told.gateway().name(), unreachable, nanoTime.getAsLong());
     }
 
     /** What a gateway last said of itself. */
@@ -375,6 +416,10 @@ public final class NodeObservations {
                                                     dir.availableBytes(),
                                                     dir.room() == Room.AMPLE)));
         }
+        Set<UUID> unfit = new HashSet<>(slowDisks());
+        cutOff.shunned(nanoTime.getAsLong())
+                .map(image.nodes()::get)
+                .ifPresent(node -> node.dataDirs().forEach(dir -> unfit.add(dir.id())));
         return new ClusterSight(
                 views,
                 view(image, image.metaGroupId(), image.metaReplicas()),
@@ -383,7 +428,7 @@ public final class NodeObservations {
                 arrived,
                 held,
                 rooms,
-                slowDisks(),
+                unfit,
                 nowMs);
     }
 
@@ -394,82 +439,13 @@ public final class NodeObservations {
 
     private Optional<LeaderView> view(ClusterImage image, UUID raftGroupId, ReplicaSet set) {
         return leading(raftGroupId)
-                .map(report -> view(image, report.dataDir(), report.status(), set));
+                .map(
+                        report ->
+                                new LeaderViews(this, image)
+                                        .of(report.dataDir(), report.status(), set));
     }
 
-    private LeaderView view(ClusterImage image, UUID leader, ReplicaStatus status, ReplicaSet set) {
-        Set<UUID> caughtUp = new HashSet<>();
-        for (ReplicaStatus.Follower follower : status.followers()) {
-            boolean intact =
-                    set.holders().stream()
-                            .filter(replica -> replica.dataDir().equals(follower.peer()))
-                            .flatMap(replica -> report(replica, status.groupId()).stream())
-                            .allMatch(report -> report.damage().weight() == 0);
-            if (intact
-                    && isHeard(image, follower.peer())
-                    && !follower.needsBackfill()
-                    && follower.lastContactMs() <= IN_CONTACT_MS
-                    && status.commitIndex() - follower.matchIndex() <= CAUGHT_UP_ENTRIES) {
-                caughtUp.add(follower.peer());
-            }
-        }
-        Set<UUID> dirs = new HashSet<>(status.members().voters());
-        dirs.addAll(status.members().learners());
-        set.holders().forEach(holder -> dirs.add(holder.dataDir()));
-        Set<UUID> lost = new HashSet<>();
-        Set<UUID> spoiled = new HashSet<>();
-        Set<UUID> up = new HashSet<>();
-        for (UUID dir : dirs) {
-            if (isHeard(image, dir)) {
-                up.add(dir);
-                if (isSpoiled(image, dir, status.groupId())) {
-                    spoiled.add(dir);
-                }
-                boolean learns = status.members().learners().contains(dir);
-                if (isLost(image, dir, status.groupId(), learns)) {
-                    lost.add(dir);
-                }
-            }
-        }
-        // Half of a change, or one that may yet be undone, says nothing.
-        boolean settled =
-                !status.members().changing()
-                        && status.configurationIndex() <= status.commitIndex()
-                        && !isOutdated(status);
-        return new LeaderView(
-                leader,
-                caughtUp,
-                stableMs(status.groupId(), leader),
-                new LeaderView.Members(
-                        settled ? status.members().voters() : Set.of(),
-                        status.members().learners(),
-                        lost,
-                        spoiled,
-                        up,
-                        status.configurationIndex()));
-    }
-
-    private boolean isHeard(ClusterImage image, UUID dataDir) {
-        return image.nodeOfDataDir(dataDir).filter(node -> isUp(node.name())).isPresent();
-    }
-
-    private boolean isSpoiled(ClusterImage image, UUID dataDir, UUID raftGroupId) {
-        return image.nodeOfDataDir(dataDir)
-                .filter(node -> !isOutdated(node, dataDir, raftGroupId))
-                .flatMap(node -> report(new Replica(node.name(), dataDir), raftGroupId))
-                .filter(report -> report.damage().beyondRepair().isPresent())
-                .isPresent();
-    }
-
-    /** A learner that its node does not report was removed by a late order. */
-    private boolean isLost(ClusterImage image, UUID dataDir, UUID raftGroupId, boolean learns) {
-        StorageNode node = image.nodeOfDataDir(dataDir).orElseThrow();
-        Optional<ReplicaStatus> own = replica(new Replica(node.name(), dataDir), raftGroupId);
-        return !isOutdated(node, dataDir, raftGroupId)
-                && own.map(status -> status.role() == ReplicaStatus.Role.LOST).orElse(learns);
-    }
-
-    private synchronized long stableMs(UUID raftGroupId, UUID leader) {
+    synchronized long stableMs(UUID raftGroupId, UUID leader) {
         Led led = leaders.get(raftGroupId);
         return led == null || !led.leader().equals(leader) ? 0 : ageMs(led.sinceNanos());
     }

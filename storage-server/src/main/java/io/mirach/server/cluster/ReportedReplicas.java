@@ -36,7 +36,8 @@ public final class ReportedReplicas {
                 known ? List.of() : now,
                 whole.backfills(),
                 Optional.of(levels),
-                Optional.of(new NodeHeartbeat.Reports(stamp, known)));
+                Optional.of(new NodeHeartbeat.Reports(stamp, known)),
+                whole.run());
     }
 
     /** Whether a heartbeat need not be sent: in a large cluster, most without news. */

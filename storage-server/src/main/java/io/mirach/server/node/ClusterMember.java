@@ -126,6 +126,7 @@ public final class ClusterMember implements AutoCloseable {
                                 map.topology(),
                                 heartbeats.usage(),
                                 replicas.backfills().progress()));
+        metrics.showHealth(admin::health);
         followAddresses(config);
 
         map.onTopologyVersion(hosted::serve);
@@ -269,6 +270,10 @@ public final class ClusterMember implements AutoCloseable {
         return links.map().topology();
     }
 
+    boolean hasOutvotedMap() {
+        return hosted.hasOutvotedMap();
+    }
+
     ClusterView view() {
         return admin.cluster();
     }
@@ -283,6 +288,9 @@ public final class ClusterMember implements AutoCloseable {
         threads.stop();
         handOver();
         opened.forEach(Runnable::run);
+        if (hasOutvotedMap()) {
+            MapCache.forget(identity);
+        }
     }
 
     /** So that the groups pause for a moment, and not until an election. */

@@ -50,6 +50,7 @@ final class Heartbeats {
     private final ClusterWatch watch = new ClusterWatch(System::nanoTime);
     private final ReportedReplicas reported =
             new ReportedReplicas(ThreadLocalRandom.current().nextLong());
+    private final long run = ThreadLocalRandom.current().nextLong();
     private final AtomicBoolean underWay = new AtomicBoolean();
     private volatile Optional<Answer> lastAnswer = Optional.empty();
     // Confined to the thread that beats.
@@ -160,7 +161,8 @@ final class Heartbeats {
 
     private NodeHeartbeat whole() {
         NodeHeartbeat whole =
-                new NodeHeartbeat(self, usage.latest(), groups.reports(), backfills.progress());
+                new NodeHeartbeat(self, usage.latest(), groups.reports(), backfills.progress())
+                        .with(new NodeHeartbeat.Run(run, groups.outvoted()));
         watch.replicas(whole.replicas(), map.get());
         return whole;
     }

@@ -68,6 +68,7 @@ final class HostedDir implements Backfills.Target, AutoCloseable {
     private final CommandTimes times;
     private final Map<UUID, ReplicatedStateMachine<?>> machines = new ConcurrentHashMap<>();
     private final RaftHost host;
+    private final Optional<String> outvotedAtStart;
     private volatile boolean started;
 
     private HostedDir(NodeDir dir, String raftAddress, Surroundings around) throws IOException {
@@ -102,6 +103,13 @@ final class HostedDir implements Backfills.Target, AutoCloseable {
             stores.close();
             throw e;
         }
+        // One that was opened is outvoted after the start, however soon.
+        this.outvotedAtStart =
+                outvotedMap()
+                        .filter(
+                                why ->
+                                        !machines.containsKey(metaGroupId)
+                                                || !host.lostGroups().containsKey(metaGroupId));
         dropLeftovers();
         started = true;
         around.backfills().watch(this);
@@ -199,6 +207,15 @@ final class HostedDir implements Backfills.Target, AutoCloseable {
 
     UUID id() {
         return id;
+    }
+
+    boolean hasOutvotedMap() {
+        Optional<String> now = outvotedMap();
+        return now.isPresent() && !now.equals(outvotedAtStart);
+    }
+
+    private Optional<String> outvotedMap() {
+        return Optional.ofNullable(host.outvotedGroups().get(metaGroupId));
     }
 
     RaftHost host() {

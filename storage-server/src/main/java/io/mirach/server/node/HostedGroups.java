@@ -156,9 +156,41 @@ public final class HostedGroups implements AutoCloseable {
                                     reports.add(
                                             NodeHeartbeat.ReplicaReport.lost(
                                                             dir.id(), group, because)
-                                                    .with(repairs.damageOf(group))));
+                                                    .with(damageOfLost(dir, group, because))));
         }
         return reports;
+    }
+
+    /**
+     * The state of an outvoted replica is of another history: the next one must not begin with it.
+     */
+    private NodeHeartbeat.Damage damageOfLost(HostedDir dir, UUID group, String because) {
+        NodeHeartbeat.Damage damage = repairs.damageOf(group);
+        return dir.host().outvotedGroups().containsKey(group)
+                ? damage.beyondRepair(because)
+                : damage;
+    }
+
+    /** See {@link RaftHost#outvotedGroups}. */
+    List<NodeHeartbeat.Outvoted> outvoted() {
+        List<NodeHeartbeat.Outvoted> all = new ArrayList<>();
+        for (HostedDir dir : dirs.values()) {
+            dir.host()
+                    .outvotedGroups()
+                    .forEach(
+                            (group, why) ->
+                                    all.add(new NodeHeartbeat.Outvoted(dir.id(), group, why)));
+        }
+        return all;
+    }
+
+    /** Whether the replica of the meta group was outvoted since this node started. */
+    boolean hasOutvotedMap() {
+        return dirs.values().stream().anyMatch(HostedDir::hasOutvotedMap);
+    }
+
+    CompletableFuture<Void> discardOutvoted(NodeHeartbeat.Outvoted replica) {
+        return dir(replica.dataDir()).host().discardOutvoted(replica.raftGroupId());
     }
 
     /** A replica here, for one that is brought up from it. */

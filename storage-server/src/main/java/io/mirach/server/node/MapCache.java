@@ -24,6 +24,8 @@ import org.slf4j.LoggerFactory;
 final class MapCache {
     private static final Logger LOG = LoggerFactory.getLogger(MapCache.class);
 
+    private static final String WHOLE = "cluster-map.json";
+    private static final String TOPOLOGY = "topology.json";
     private static final long WRITE_PAUSE_MS = 500;
 
     private final Path file;
@@ -42,13 +44,12 @@ final class MapCache {
     static ClusterMap open(NodeIdentity identity, MemberThreads threads) {
         UUID clusterId = identity.membership().orElseThrow().clusterId();
         // Two names: older releases would take a topology for a map without volumes.
-        MapCache whole =
-                new MapCache(identity.firstDir().path().resolve("cluster-map.json"), threads.node);
+        MapCache whole = new MapCache(identity.firstDir().path().resolve(WHOLE), threads.node);
         MapCache topology =
-                new MapCache(identity.firstDir().path().resolve("topology.json"), threads.node);
+                new MapCache(identity.firstDir().path().resolve(TOPOLOGY), threads.node);
         Optional<ClusterImage> kept = topology.read(clusterId);
         if (kept.isPresent() && identity.level() >= ClusterLevel.MAP_IN_PARTS) {
-            whole.delete();
+            delete(whole.file);
         }
         ClusterMap map =
                 new ClusterMap(
@@ -64,7 +65,13 @@ final class MapCache {
         return map;
     }
 
-    private void delete() {
+    /** What a stopped node has kept may have a higher version than the map that counts. */
+    static void forget(NodeIdentity identity) {
+        delete(identity.firstDir().path().resolve(WHOLE));
+        delete(identity.firstDir().path().resolve(TOPOLOGY));
+    }
+
+    private static void delete(Path file) {
         try {
             Files.deleteIfExists(file);
         } catch (IOException e) {

@@ -12,6 +12,7 @@ import io.mirach.raft.Peer;
 import io.mirach.raft.RaftGroupMembers;
 import io.mirach.raft.RefusedException;
 import io.mirach.raft.ReplicaLostException;
+import io.mirach.server.cluster.NodeHeartbeat;
 import io.mirach.server.cluster.ReplicaOrder;
 import io.mirach.server.transport.RequestHandler;
 import io.netty.buffer.ByteBuf;
@@ -43,6 +44,8 @@ public final class NodeAgent {
         handlers.put(Opcode.TRANSFER_LEADERSHIP, on(ReplicaOrder.Transfer.class, this::transfer));
         handlers.put(
                 Opcode.CREATE_LEARNER, on(ReplicaOrder.CreateLearner.class, this::createLearner));
+        handlers.put(
+                Opcode.DISCARD_OUTVOTED, on(NodeHeartbeat.Outvoted.class, groups::discardOutvoted));
         handlers.put(Opcode.SUCCEED_REPLICA, on(ReplicaOrder.Succeed.class, this::succeed));
         handlers.put(
                 Opcode.CHANGE_MEMBERS,

@@ -106,6 +106,11 @@ public final class NodeProcess implements AutoCloseable, NodeControl {
         return identity.hasNewDisks();
     }
 
+    /** Whether the cluster has gone on with another map than this process holds. */
+    boolean hasOutvotedMap() {
+        return member.filter(ClusterMember::hasOutvotedMap).isPresent();
+    }
+
     /** Shows the metrics by JMX, too. Idempotent; takes a while. */
     void showByJmx() {
         metrics.showByJmx();

@@ -65,8 +65,12 @@ final class NodeStartCommand implements Callable<Integer> {
         Thread stop = stopAtSignal(node);
         while (!failed(failure)) {
             node.showByJmx(); // Not before it serves: that takes the first look's time.
-            if (node.hasNewDisks()) {
-                LOG.info("a disk was mounted: node {} starts again with it", read.name());
+            boolean outvoted = node.hasOutvotedMap();
+            if (outvoted || node.hasNewDisks()) {
+                LOG.info(
+                        "{}: node {} starts again with it",
+                        outvoted ? "the cluster has another map" : "a disk was mounted",
+                        read.name());
                 if (!unlessStopping(stop)) {
                     return ExitCode.FAILED.number();
                 }

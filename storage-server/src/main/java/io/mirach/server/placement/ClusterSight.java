@@ -18,7 +18,8 @@ import java.util.UUID;
  * @param arrived those that are to join, and are heard with the data dirs that they were given
  * @param held what the nodes that are heard say they hold
  * @param rooms by data dir, of the nodes that are heard
- * @param slow the data dirs whose disks are much slower than the others'
+ * @param slow the data dirs that should not lead: their disks are much slower than the others', or
+ *     a gateway cannot reach them
  * @param nowMs wall clock
  */
 public record ClusterSight(

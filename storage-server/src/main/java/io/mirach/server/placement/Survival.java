@@ -8,9 +8,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /** What would be left of the groups if a node were lost now. Pure. */
 public final class Survival {
+    // A leader may send its first heartbeat before all followers have answered.
+    private static final long NEW_LEADER_MS = 2_000;
+
     private Survival() {}
 
     /**
@@ -49,6 +54,33 @@ public final class Survival {
             }
         }
         return groups;
+    }
+
+    /**
+     * Whether the node seems needed only by groups that are changing their members or their leader.
+     * The next heartbeats tell who is current in them.
+     *
+     * @param ledLately of a Raft group
+     */
+    public static boolean awaitsNews(
+            ClusterImage image, ClusterSight sight, String node, Predicate<UUID> ledLately) {
+        Set<Optional<PlacementGroupId>> needy =
+                without(image, sight, node).stream()
+                        .filter(group -> !group.survives())
+                        .map(Group::placementGroup)
+                        .collect(Collectors.toSet());
+        return !needy.isEmpty()
+                && GroupInSight.all(image, sight).stream()
+                        .filter(group -> needy.contains(group.group().placementGroup()))
+                        .allMatch(
+                                group ->
+                                        group.known()
+                                                .map(view -> view.stableMs() < NEW_LEADER_MS)
+                                                .orElseGet(
+                                                        () ->
+                                                                ledLately.test(
+                                                                        group.group()
+                                                                                .raftGroupId())));
     }
 
     private static boolean votes(ClusterImage image, LeaderView view, String node) {

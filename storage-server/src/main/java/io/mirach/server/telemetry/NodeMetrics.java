@@ -1,5 +1,6 @@
 package io.mirach.server.telemetry;
 
+import io.mirach.admin.StatusView;
 import io.mirach.metrics.ChangingGauges;
 import io.mirach.metrics.Metrics;
 import io.mirach.model.ClusterImage;
@@ -13,6 +14,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * All that a node measures: its JVM, its requests, and, once it belongs to a cluster, its replicas
@@ -81,6 +83,43 @@ public final class NodeMetrics implements AutoCloseable {
                                                     part));
                     look.show();
                 });
+    }
+
+    /**
+     * From now on, shows the cluster's health too.
+     *
+     * @param source asked at each scrape; empty on nodes that do not judge it
+     */
+    public void showHealth(Supplier<Optional<StatusView>> source) {
+        ChangingGauges gauges = metrics.changingGauges();
+        metrics.changing(
+                () -> {
+                    ChangingGauges.Look look = gauges.look();
+                    source.get().ifPresent(status -> show(status, look));
+                    look.show();
+                });
+    }
+
+    private static void show(StatusView status, ChangingGauges.Look look) {
+        int health =
+                switch (status.health()) {
+                    case OK -> 0;
+                    case WARN -> 1;
+                    case ERROR -> 2;
+                };
+        look.add("mirach_health_status", "The cluster's health: 0 OK, 1 WARN, 2 ERROR.", health);
+        status.reasons().stream()
+                .collect(Collectors.groupingBy(StatusView.Reason::code))
+                .forEach(
+                        (code, reasons) ->
+                                look.add(
+                                        "mirach_health_problems",
+                                        "Problems that 'mirach status' names.",
+                                        reasons.size(),
+                                        "code",
+                                        code,
+                                        "severity",
+                                        reasons.get(0).severity().name()));
     }
 
     /** See {@link Metrics#page}. */

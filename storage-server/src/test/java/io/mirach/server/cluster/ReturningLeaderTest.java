@@ -95,8 +95,6 @@ class ReturningLeaderTest {
     }
 
     private CompletableFuture<HeartbeatReply> beat(StorageNode node) {
-        return service.heartbeat(
-                new NodeHeartbeat(
-                        node, List.of(), List.of(), List.of(), Optional.empty(), Optional.empty()));
+        return service.heartbeat(new NodeHeartbeat(node, List.of(), List.of(), List.of()));
     }
 }

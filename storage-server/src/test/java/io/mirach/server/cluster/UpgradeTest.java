@@ -76,6 +76,7 @@ class UpgradeTest {
                             List.of(),
                             List.of(),
                             Optional.of(new NodeHeartbeat.Levels(ClusterLevel.NEWEST, noted)),
+                            Optional.empty(),
                             Optional.empty()));
             upgrade.tend();
         }

@@ -36,19 +36,20 @@ class SurvivalTest {
     }
 
     private static List<Survival.Group> without(String node, LeaderView view) {
-        return Survival.without(
-                IMAGE,
-                new ClusterSight(
-                        Map.of(new PlacementGroupId(1), view),
-                        Optional.of(view),
-                        Set.of("node-1", "node-2", "node-3"),
-                        Set.of(),
-                        Set.of(),
-                        List.of(),
-                        Map.of(),
-                        Set.of(),
-                        0),
-                node);
+        return Survival.without(IMAGE, sight(view), node);
+    }
+
+    private static ClusterSight sight(LeaderView view) {
+        return new ClusterSight(
+                Map.of(new PlacementGroupId(1), view),
+                Optional.of(view),
+                Set.of("node-1", "node-2", "node-3"),
+                Set.of(),
+                Set.of(),
+                List.of(),
+                Map.of(),
+                Set.of(),
+                0);
     }
 
     private static boolean survives(String node, LeaderView view) {
@@ -86,6 +87,17 @@ class SurvivalTest {
                         new LeaderView.Members(
                                 Set.of(), Set.of(), Set.of(), Set.of(), dirs(1, 2, 3), 1));
         assertThat(survives("node-3", changing)).isFalse();
+        assertThat(Survival.awaitsNews(IMAGE, sight(changing), "node-3", group -> true)).isTrue();
+    }
+
+    @Test
+    void onlyANewLeaderIsGivenTimeToHearItsFollowers() {
+        LeaderView fresh = view(dirs(2), Set.of(), dirs(1, 2, 3));
+        LeaderView old = new LeaderView(dir(1), dirs(2), 5_000, fresh.members());
+
+        assertThat(Survival.awaitsNews(IMAGE, sight(fresh), "node-2", group -> true)).isTrue();
+        assertThat(Survival.awaitsNews(IMAGE, sight(fresh), "node-3", group -> true)).isFalse();
+        assertThat(Survival.awaitsNews(IMAGE, sight(old), "node-2", group -> true)).isFalse();
     }
 
     @Test

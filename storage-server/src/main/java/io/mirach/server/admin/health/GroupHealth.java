@@ -5,6 +5,7 @@ import io.mirach.admin.PgView;
 import io.mirach.admin.StatusView.Health;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.server.admin.leader.ClusterReports;
+import io.mirach.server.cluster.StillReplicas;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -56,8 +57,10 @@ final class GroupHealth {
     }
 
     private final HealthReasons reasons;
+    private final StillReplicas still;
 
-    GroupHealth(HealthReasons reasons) {
+    GroupHealth(HealthReasons reasons, StillReplicas still) {
+        this.still = still;
         this.reasons = reasons;
     }
 
@@ -170,7 +173,7 @@ final class GroupHealth {
     }
 
     /** What is wrong with a replica of a group that is served, or lost whether served or not. */
-    private static Optional<String> trouble(PgView pg, PgView.Member member) {
+    private Optional<String> trouble(PgView pg, PgView.Member member) {
         if (member.incoming()) {
             // Its state says nothing of those that count.
             return Optional.empty();
@@ -192,6 +195,9 @@ final class GroupHealth {
         }
         if (member.role().equals(ReplicaStatus.Role.LISTENER.name())) {
             return Optional.of("REPLICA_WITHOUT_VOTE");
+        }
+        if (still.contains(member.dataDir(), pg.raftGroupId())) {
+            return Optional.of("REPLICA_STALLED");
         }
         return member.lagEntries() > ClusterReports.LAGGING_ENTRIES
                 ? Optional.of("REPLICA_LAGS")
@@ -242,7 +248,17 @@ final class GroupHealth {
                                     + (down
                                             ? ", which is down"
                                             : ", which is up and does not answer its leader"),
-                            down ? "mirach node ls" : "see that the nodes reach its raft-address",
+                            down
+                                    ? "mirach node ls"
+                                    : "see that the nodes reach its raft-address, also with large packets (MTU)",
+                            items);
+            case "REPLICA_STALLED" ->
+                    reasons.add(
+                            Health.WARN,
+                            code,
+                            have
+                                    + " that stands still: it applies nothing, though more is committed",
+                            "look at the disk and the log of that node; restart it if it stays so",
                             items);
             case "REPLICA_WITHOUT_VOTE" ->
                     reasons.add(

@@ -9,15 +9,19 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.Replica;
 import io.mirach.model.StorageNode;
 import io.mirach.model.Volume;
+import io.mirach.protocol.MirachException;
 import io.mirach.server.admin.http.Paging;
 import io.mirach.server.admin.leader.ClusterReports;
 import io.mirach.server.admin.leader.MetaLeader;
+import io.mirach.server.admin.leader.Outlook;
 import io.mirach.server.cluster.HeartbeatReply;
 import io.mirach.server.cluster.HeartbeatTimes;
 import io.mirach.server.cluster.NodeHeartbeat;
 import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.cluster.StoredBytesSurvey;
 import io.mirach.server.cluster.Upgrade;
+import io.mirach.server.placement.ClusterSight;
+import io.mirach.server.placement.Survival;
 import java.time.Clock;
 import java.util.Comparator;
 import java.util.List;
@@ -35,6 +39,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StatusAdmin {
     private static final long HEARING_MS = 45_000;
+    // By then a leader has told what came of an election or a change of members.
+    private static final long SETTLING_MS = 8_000;
     private static final long POLL_MS = 100;
 
     private final MetaLeader leader;
@@ -106,6 +112,38 @@ public final class StatusAdmin {
     public ClusterReports observedReports() throws InterruptedException {
         leader.awaitObserved();
         return reports();
+    }
+
+    /** As {@link #status}; empty unless this node leads, and has heard the others. */
+    public Optional<StatusView> statusIfKnown() {
+        try {
+            return leader.isThisNode() && observations.complete(leader.topology())
+                    ? Optional.of(status())
+                    : Optional.empty();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return Optional.empty();
+        } catch (MirachException leadsNoMore) {
+            return Optional.empty();
+        }
+    }
+
+    /** What would be left without a node, once its groups have told who their members are. */
+    public List<Survival.Group> survival(String node, Outlook outlook) throws InterruptedException {
+        long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(SETTLING_MS);
+        while (true) {
+            ClusterImage image = leader.readyImage();
+            ClusterSight sight = outlook.sight(image);
+            if (System.nanoTime() - end > 0
+                    || !Survival.awaitsNews(
+                            image,
+                            sight,
+                            node,
+                            group -> observations.unledMs(group) < SETTLING_MS)) {
+                return Survival.without(image, sight, node);
+            }
+            observations.awaitNews(POLL_MS);
+        }
     }
 
     public StatusView status() throws InterruptedException {

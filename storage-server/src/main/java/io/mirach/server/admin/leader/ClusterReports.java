@@ -220,6 +220,8 @@ public final class ClusterReports {
                                                 && m.lostBecause().isEmpty()
                                                 && m.damage().intact()
                                                 && !m.needsBackfill()
+                                                && !seen.stillReplicas()
+                                                        .contains(m.dataDir(), raftGroupId)
                                                 && m.lagEntries() <= LAGGING_ENTRIES);
         Optional<String> leaderNode =
                 members.stream()
@@ -442,6 +444,10 @@ public final class ClusterReports {
                 held,
                 seen.endedExports(gateway.name()),
                 seen.gatewayHttpAddress(gateway.name()));
+    }
+
+    public NodeObservations observations() {
+        return seen;
     }
 
     /** How much there is of it, and how much is used. */

@@ -11,7 +11,9 @@ import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.HttpEndpoint;
+import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.Opcode;
 import io.mirach.server.admin.http.Exchange;
 import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.cluster.ClusterMap;
@@ -26,6 +28,8 @@ import io.mirach.server.metadata.Receipt;
 import io.mirach.server.metadata.Security;
 import io.mirach.server.metadata.TrustCommand;
 import io.mirach.server.security.TrustService;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Collection;
@@ -149,6 +153,19 @@ public final class MetaLeader {
         Map<String, Optional<TrustService.Inspection>> answers = new TreeMap<>();
         asked.forEach((node, answer) -> answers.put(node, join(answer, CHANGE_TIMEOUT_MS)));
         return answers;
+    }
+
+    /** Gives a node an order, and waits until it is done. */
+    public void orderNode(StorageNode node, Opcode opcode, Object order) {
+        join(
+                connections
+                        .request(
+                                node.nativeAddress(),
+                                opcode,
+                                JsonBody.encode(order, ByteBufAllocator.DEFAULT),
+                                Duration.ofMillis(SETTLE_TIMEOUT_MS))
+                        .thenAccept(ByteBuf::release),
+                CHANGE_TIMEOUT_MS);
     }
 
     /** A client of a node's API, with this node's key. */

@@ -367,7 +367,7 @@ public final class NodeAdmin {
         leader.awaitObserved();
         ClusterImage image = leader.readyImage();
         require(image, name);
-        List<Survival.Group> groups = Survival.without(image, outlook.sight(image), name);
+        List<Survival.Group> groups = statusAdmin.survival(name, outlook);
         List<LossView.Group> views =
                 groups.stream()
                         .map(

@@ -15,6 +15,7 @@ import io.mirach.model.Volume;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.raft.ReplicaStatus;
+import io.mirach.server.admin.health.LostWrites;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.cluster.NodeHeartbeat;
 import io.mirach.server.cluster.NodeObservations;
@@ -243,7 +244,10 @@ public final class RecoveryAdmin {
     }
 
     public void discard(int pg) {
-        leader.readyImage();
+        if (new LostWrites(leader.readyImage(), seen).discard(pg, leader)
+                && (pg == 0 || leader.requireGroup(pg).recovery().isEmpty())) {
+            return;
+        }
         PlacementGroup group = leader.requireGroup(pg);
         if (group.recovery().isEmpty()) {
             throw new MirachException(

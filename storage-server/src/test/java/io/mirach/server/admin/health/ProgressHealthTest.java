@@ -1,0 +1,225 @@
+package io.mirach.server.admin.health;
+
+import static io.mirach.server.metadata.MetaFixtures.dir;
+import static io.mirach.server.metadata.MetaFixtures.node;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mirach.admin.StatusView;
+import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
+import io.mirach.model.PlacementGroupId;
+import io.mirach.protocol.cluster.RegisterGateway;
+import io.mirach.protocol.cluster.Stalls;
+import io.mirach.raft.LogPosition;
+import io.mirach.raft.Members;
+import io.mirach.raft.ReplicaStatus;
+import io.mirach.server.admin.leader.ClusterReports;
+import io.mirach.server.cluster.AttachmentTerms;
+import io.mirach.server.cluster.NodeHeartbeat;
+import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.maintenance.Scrubs;
+import io.mirach.server.metadata.GroupCommand;
+import io.mirach.server.metadata.MetaFixtures;
+import io.mirach.server.metadata.NodeCommand;
+import io.mirach.server.placement.ClusterSight;
+import io.mirach.server.placement.GroupStep;
+import io.mirach.server.placement.PlacementDriver;
+import io.mirach.server.telemetry.NodeMetrics;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+/** What is wrong although every node is up, and every follower answers. */
+class ProgressHealthTest {
+    private static final PlacementGroupId PG1 = new PlacementGroupId(1);
+    private static final UUID GROUP = new UUID(3, 1);
+    private static final ClusterImage IMAGE =
+            MetaFixtures.after(
+                            MetaFixtures.form(),
+                            new GroupCommand.ActivateGroup(PG1),
+                            new NodeCommand.AddGateway(MetaFixtures.gateway("gw")))
+                    .image()
+                    .orElseThrow();
+
+    private long nowNanos;
+    private final NodeObservations seen = new NodeObservations(() -> nowNanos, () -> 3);
+
+    // Of node 2; node 1 leads.
+    private long applied = 100;
+    private Optional<String> distrust = Optional.empty();
+    private List<NodeHeartbeat.Run> runs = List.of(run(1));
+    private Optional<Stalls> stalls = Optional.empty();
+
+    private static NodeHeartbeat.Run run(long id, NodeHeartbeat.Outvoted... outvoted) {
+        return new NodeHeartbeat.Run(id, List.of(outvoted));
+    }
+
+    private NodeHeartbeat heartbeat(int number) {
+        LogPosition at = new LogPosition(1, number == 2 ? applied : 100);
+        List<ReplicaStatus.Follower> followers =
+                List.of(
+                        new ReplicaStatus.Follower(dir(2), 100, 0, false, distrust),
+                        new ReplicaStatus.Follower(dir(3), 100, 0, false));
+        ReplicaStatus status =
+                new ReplicaStatus(
+                        GROUP,
+                        number == 1 ? ReplicaStatus.Role.LEADER : ReplicaStatus.Role.FOLLOWER,
+                        1,
+                        Optional.of(dir(1)),
+                        at,
+                        at,
+                        at.index(),
+                        0,
+                        0,
+                        number == 1 ? followers : List.of(),
+                        new Members(Set.of(dir(1), dir(2), dir(3)), Set.of(), false),
+                        0);
+        return new NodeHeartbeat(
+                node(number),
+                List.of(),
+                List.of(NodeHeartbeat.ReplicaReport.of(dir(number), status)),
+                List.of());
+    }
+
+    private void pass(int seconds) {
+        for (int i = 0; i < seconds; i++) {
+            nowNanos += TimeUnit.SECONDS.toNanos(1);
+            seen.heard(heartbeat(1));
+            runs.forEach(run -> seen.heard(heartbeat(2).with(run)));
+            seen.heard(heartbeat(3));
+            seen.heardGateway(
+                    new RegisterGateway(
+                            MetaFixtures.gateway("gw"),
+                            List.of(),
+                            Optional.empty(),
+                            ClusterLevel.TOLD,
+                            OptionalInt.empty(),
+                            stalls));
+        }
+    }
+
+    private StatusView status() {
+        AttachmentTerms terms = new AttachmentTerms(AttachmentTerms.DEFAULT_TERM, () -> nowNanos);
+        return HealthReport.of(
+                IMAGE,
+                new ClusterReports(IMAGE, seen, terms, group -> Scrubs.Progress.NONE, 0),
+                Optional.empty());
+    }
+
+    /** Without those of the other groups, of which nobody tells. */
+    private List<String> problems() {
+        return status().reasons().stream()
+                .map(StatusView.Reason::code)
+                .filter(code -> !code.startsWith("PG_"))
+                .toList();
+    }
+
+    private ClusterSight sight() {
+        return seen.sight(IMAGE, 0, 0);
+    }
+
+    @Test
+    void aReplicaThatStandsStillIsNamedAndNotCountedOnButASlowOneIs() {
+        for (applied = 90; applied < 95; applied++) {
+            pass(15);
+            assertThat(problems()).isEmpty();
+        }
+        pass(21);
+        assertThat(problems()).containsExactly("REPLICA_STALLED");
+        assertThat(sight().leaders().get(PG1).caughtUp()).containsExactly(dir(3));
+
+        applied = 100;
+        pass(60);
+        assertThat(problems()).isEmpty();
+    }
+
+    @Test
+    void aFollowerThatWentBackInTimeIsRebuiltOnce() {
+        distrust = Optional.of("it has gone back in time");
+        pass(1);
+        assertThat(problems()).containsExactly("REPLICA_DAMAGED");
+        assertThat(PlacementDriver.plan(IMAGE, sight()))
+                .hasAtLeastOneElementOfType(GroupStep.RebuildReplica.class);
+
+        seen.configured(GROUP, 101);
+        seen.madeAnew(GROUP, dir(2));
+        pass(1);
+        assertThat(problems()).isEmpty();
+    }
+
+    @Test
+    void lostWritesAreAnErrorAlsoInTheMetrics() {
+        runs =
+                List.of(
+                        run(
+                                1,
+                                new NodeHeartbeat.Outvoted(dir(2), GROUP, "outvoted"),
+                                new NodeHeartbeat.Outvoted(
+                                        dir(2), MetaFixtures.META_GROUP, "outvoted")));
+        pass(1);
+
+        try (NodeMetrics metrics = new NodeMetrics()) {
+            metrics.showHealth(() -> Optional.of(status()));
+            assertThat(new String(metrics.page("").text(), StandardCharsets.UTF_8))
+                    .contains(
+                            "mirach_health_status 2",
+                            "mirach_health_problems{code=\"WRITES_LOST\",severity=\"ERROR\"} 2");
+        }
+    }
+
+    @Test
+    void aNodeThatRunsTwiceIsNamedButNotOneThatRestarts() {
+        pass(10);
+        runs = List.of(run(2), run(1));
+        pass(1);
+        runs = List.of(run(2));
+        pass(7);
+        assertThat(problems()).isEmpty();
+
+        runs = List.of(run(2), run(3));
+        pass(7);
+        assertThat(problems()).containsExactly("NODE_TWICE");
+
+        runs = List.of(run(2));
+        pass(13);
+        assertThat(problems()).isEmpty();
+    }
+
+    @Test
+    void stuckRequestsAreNamedAndMoveNoLeaderThatCanBeReached() {
+        stalls = Optional.of(new Stalls(List.of(new Stalls.Stuck(PG1, 17_000)), List.of()));
+        pass(60);
+
+        assertThat(status().reasons())
+                .extracting(StatusView.Reason::detail)
+                .contains("requests of gateway gw have waited 17 s for pg1, led by node-1");
+        assertThat(sight().slow()).isEmpty();
+    }
+
+    @Test
+    void oneNodeThatAGatewayCannotReachLeadsNothingUntilAWhileAfter() {
+        stalls =
+                Optional.of(
+                        new Stalls(
+                                List.of(),
+                                List.of(node(1).nativeAddress(), node(2).nativeAddress())));
+        pass(9);
+        assertThat(problems()).isEmpty();
+        pass(100);
+        assertThat(problems()).containsOnly("NODE_UNREACHABLE");
+        assertThat(PlacementDriver.plan(IMAGE, sight()))
+                .hasAtLeastOneElementOfType(GroupStep.MoveLeader.class);
+
+        stalls = Optional.empty();
+        pass(59);
+        assertThat(problems()).isEmpty();
+        assertThat(sight().slow()).containsExactly(dir(1));
+        pass(1);
+        assertThat(sight().slow()).isEmpty();
+    }
+}
