@@ -1,10 +1,12 @@
 package io.mirach.admin;
 
 import io.mirach.admin.access.SecurityView;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
  * The cluster's health in one screen.
@@ -152,4 +154,26 @@ public record StatusView(
      * @param provisionedBytes the sum of the volumes' sizes
      */
     public record VolumeCounts(int total, int attached, long provisionedBytes) {}
+
+    /** With further reasons, and the health that follows from all. */
+    public StatusView withReasons(List<Reason> more) {
+        List<Reason> all =
+                Stream.concat(reasons.stream(), more.stream())
+                        .sorted(Comparator.comparing(Reason::severity).reversed())
+                        .toList();
+        return new StatusView(
+                all.isEmpty() ? health : all.get(0).severity(),
+                all,
+                clusterId,
+                metaLeader,
+                mapVersion,
+                capacity,
+                nodes,
+                pgs,
+                volumes,
+                gateways,
+                attachments,
+                upgrade,
+                security);
+    }
 }

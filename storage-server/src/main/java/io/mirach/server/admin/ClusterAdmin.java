@@ -34,7 +34,7 @@ import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.cluster.StoredBytesSurvey;
 import io.mirach.server.maintenance.Scrubs;
 import io.mirach.server.maintenance.Verification;
-import java.time.Clock;
+import io.mirach.server.time.ClusterClock;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -67,7 +67,7 @@ public final class ClusterAdmin {
             Supplier<Optional<HeartbeatReply>> lastAnswer,
             NodeConnections connections,
             boolean feedsSyslog,
-            Clock clock) {}
+            ClusterClock clock) {}
 
     private final Parts parts;
     private final MetaLeader leader;

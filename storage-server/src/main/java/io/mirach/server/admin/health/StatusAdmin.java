@@ -22,7 +22,7 @@ import io.mirach.server.cluster.StoredBytesSurvey;
 import io.mirach.server.cluster.Upgrade;
 import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.Survival;
-import java.time.Clock;
+import io.mirach.server.time.ClusterClock;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -49,7 +49,7 @@ public final class StatusAdmin {
     private final SecurityReport security;
     private final StoredBytesSurvey survey;
     private final Supplier<Optional<HeartbeatReply>> lastAnswer;
-    private final Clock clock;
+    private final ClusterClock clock;
 
     /**
      * @param lastAnswer what the meta leader last said to this node
@@ -61,7 +61,7 @@ public final class StatusAdmin {
             SecurityReport security,
             StoredBytesSurvey survey,
             Supplier<Optional<HeartbeatReply>> lastAnswer,
-            Clock clock) {
+            ClusterClock clock) {
         this.leader = leader;
         this.observations = observations;
         this.upgrade = upgrade;
@@ -150,6 +150,7 @@ public final class StatusAdmin {
         leader.awaitObserved();
         ClusterImage image = leader.readyImage();
         return HealthReport.of(image, leader.reports(image), leader.name(image))
+                .withReasons(ClockHealth.of(clock.time(), clock.differing()))
                 .with(upgrade.view())
                 .with(security.view());
     }

@@ -28,9 +28,9 @@ import io.mirach.server.metadata.Receipt;
 import io.mirach.server.metadata.Security;
 import io.mirach.server.metadata.TrustCommand;
 import io.mirach.server.security.TrustService;
+import io.mirach.server.time.ClusterClock;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
@@ -62,7 +62,7 @@ public final class MetaLeader {
     private final NodeObservations observations;
     private final AttachmentTerms terms;
     private final Scrubs scrubs;
-    private final Clock clock;
+    private final ClusterClock clock;
     private final NodeConnections connections;
     private final Caller caller;
     private final String action;
@@ -76,7 +76,7 @@ public final class MetaLeader {
             NodeObservations observations,
             AttachmentTerms terms,
             Scrubs scrubs,
-            Clock clock,
+            ClusterClock clock,
             NodeConnections connections) {
         this.map = map;
         this.meta = meta;
@@ -208,6 +208,7 @@ public final class MetaLeader {
             return;
         }
         join(meta.ready(), READY_TIMEOUT_MS);
+        join(clock.started(), READY_TIMEOUT_MS);
         if (map.image().version() == 0) {
             throw new MirachException(
                             ErrorCode.NOT_INITIALISED, "the cluster is still being formed")

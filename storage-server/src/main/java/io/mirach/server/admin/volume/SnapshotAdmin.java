@@ -29,7 +29,8 @@ import io.mirach.server.cluster.ClusterService;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.Receipt;
 import io.mirach.server.metadata.SnapshotCommand;
-import java.time.Clock;
+import io.mirach.server.time.AgreedTime;
+import io.mirach.server.time.ClusterClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -52,10 +53,10 @@ public final class SnapshotAdmin {
     private final MetaLeader leader;
     private final Creations creations;
     private final BlockQueries blockQueries;
-    private final Clock clock;
+    private final ClusterClock clock;
 
     public SnapshotAdmin(
-            MetaLeader leader, Creations creations, BlockQueries blockQueries, Clock clock) {
+            MetaLeader leader, Creations creations, BlockQueries blockQueries, ClusterClock clock) {
         this.leader = leader;
         this.creations = creations;
         this.blockQueries = blockQueries;
@@ -334,21 +335,26 @@ public final class SnapshotAdmin {
     /** Its name is free once this returns; the space comes back by and by. */
     public void delete(SnapshotName name, IfMatch guard, boolean deferred) {
         Volume volume = ClusterService.requireVolume(leader.readyImage(), name.volume());
-        long id = require(volume, name, guard).id();
+        Snapshot snapshot = require(volume, name, guard);
+        long nowMs = clock.time().toUnlock(List.of(snapshot));
         leader.change(
                 deferred
                         ? new SnapshotCommand.DeleteSnapshotDeferred(
-                                volume.id(), id, clock.millis())
-                        : new SnapshotCommand.DeleteSnapshot(volume.id(), id, clock.millis()));
+                                volume.id(), snapshot.id(), nowMs)
+                        : new SnapshotCommand.DeleteSnapshot(volume.id(), snapshot.id(), nowMs));
     }
 
     public SnapshotView protect(SnapshotName name, IfMatch guard, ProtectSnapshotRequest request) {
         Volume volume = ClusterService.requireVolume(leader.readyImage(), name.volume());
         Snapshot snapshot = require(volume, name, guard);
-        long now = clock.millis();
-        leader.change(
-                new SnapshotCommand.ProtectSnapshot(
-                        volume.id(), snapshot.id(), wanted(snapshot, request, now), now));
+        AgreedTime time = clock.time();
+        if (request.forMs().isPresent()) {
+            time.requireFitToLock();
+        }
+        Protection wanted = wanted(snapshot, request, time.nowMs());
+        boolean shortens = wanted.lockedUntilMs() < snapshot.protection().lockedUntilMs();
+        long now = shortens ? time.toUnlock(List.of(snapshot)) : time.nowMs();
+        leader.change(new SnapshotCommand.ProtectSnapshot(volume.id(), snapshot.id(), wanted, now));
         // By ids: the names may be others' by now.
         ClusterImage image = leader.image();
         Volume after = image.volumes().find(volume.id()).orElse(volume);

@@ -24,7 +24,8 @@ import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.Receipt;
 import io.mirach.server.metadata.VolumeCommand;
 import io.mirach.server.placement.SlotAssignment;
-import java.time.Clock;
+import io.mirach.server.time.AgreedTime;
+import io.mirach.server.time.ClusterClock;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -38,7 +39,7 @@ public final class VolumeAdmin {
     private final NodeObservations observations;
     private final StoredBytesSurvey survey;
     private final Outlook outlook;
-    private final Clock clock;
+    private final ClusterClock clock;
 
     public VolumeAdmin(
             MetaLeader leader,
@@ -46,7 +47,7 @@ public final class VolumeAdmin {
             NodeObservations observations,
             StoredBytesSurvey survey,
             Outlook outlook,
-            Clock clock) {
+            ClusterClock clock) {
         this.leader = leader;
         this.creations = creations;
         this.observations = observations;
@@ -182,12 +183,14 @@ public final class VolumeAdmin {
 
     /** As {@link #delete}, but a volume with clones waits in the trash until they are gone. */
     public void deleteDeferred(NamedVolume named, boolean now, boolean withSnapshots) {
+        Volume volume = named.in(leader.readyImage());
+        AgreedTime time = clock.time();
         leader.change(
                 new VolumeCommand.TrashVolumeDeferred(
-                        named.in(leader.readyImage()).id(),
+                        volume.id(),
                         withSnapshots,
-                        clock.millis(),
-                        now ? 0 : outlook.trashKeepMs()));
+                        time.toUnlock(volume.snapshots()),
+                        now ? 0 : time.atLeast(outlook.trashKeepMs())));
     }
 
     public VolumeView schedule(NamedVolume named, ScheduleRequest request) {
@@ -216,16 +219,19 @@ public final class VolumeAdmin {
      * To the trash, unless there is none. Else returns once its blocks are gone, or are sure to go.
      */
     public void delete(NamedVolume named, boolean now, boolean withSnapshots) {
-        VolumeId id = named.in(leader.readyImage()).id();
+        Volume volume = named.in(leader.readyImage());
+        VolumeId id = volume.id();
+        AgreedTime time = clock.time();
+        long nowMs = time.toUnlock(volume.snapshots());
         if (!now && outlook.trashKeepMs() > 0) {
             leader.change(
                     new VolumeCommand.TrashVolume(
-                            id, withSnapshots, clock.millis(), outlook.trashKeepMs()));
+                            id, withSnapshots, nowMs, time.atLeast(outlook.trashKeepMs())));
             return;
         }
         leader.change(
                 withSnapshots
-                        ? new VolumeCommand.DeleteVolumeAndSnapshots(id, clock.millis())
+                        ? new VolumeCommand.DeleteVolumeAndSnapshots(id, nowMs)
                         : new VolumeCommand.DeleteVolume(id));
         leader.settled(image -> !image.volumes().containsKey(id));
     }

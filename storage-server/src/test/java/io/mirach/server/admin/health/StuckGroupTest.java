@@ -44,6 +44,8 @@ import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.GroupStep;
 import io.mirach.server.placement.WholePlan;
 import io.mirach.server.store.space.Room;
+import io.mirach.server.time.AgreedClocks;
+import io.mirach.server.time.ClusterClock;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
@@ -91,7 +93,7 @@ class StuckGroupTest {
                         observations,
                         new GroupOrders(routing),
                         thread);
-        Clock clock = Clock.systemUTC();
+        ClusterClock clock = AgreedClocks.following(Clock.systemUTC());
         ClusterAdmin cluster =
                 new ClusterAdmin(
                         new ClusterAdmin.Parts(
