@@ -60,6 +60,7 @@
 
     <!-- To run integration tests alone: -DskipUnitTests -->
     <skipUnitTests>false</skipUnitTests>
+    <mirach.it.tags>!slow</mirach.it.tags>
     <!-- Integration tests wait for elections and leases most of the time. -->
     <mirach.it.forks>4</mirach.it.forks>
 
@@ -363,6 +364,7 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <argLine>${mirach.it.jvm.args}</argLine>
+          <groups>${mirach.it.tags}</groups>
           <forkCount>${mirach.it.forks}</forkCount>
           <!-- RecoverIT is the longest. -->
           <runOrder>reversealphabetical</runOrder>
@@ -413,6 +415,26 @@
   </build>
 
   <profiles>
+    <!-- Only the integration tests that are tagged "slow". -->
+    <profile>
+      <id>slow</id>
+      <properties>
+        <mirach.it.tags>slow</mirach.it.tags>
+        <skipUnitTests>true</skipUnitTests>
+      </properties>
+    </profile>
+    <!-- A test that is asked for by name runs, whatever its tag. -->
+    <profile>
+      <id>named-test</id>
+      <activation>
+        <property>
+          <name>it.test</name>
+        </property>
+      </activation>
+      <properties>
+        <mirach.it.tags>slow | !slow</mirach.it.tags>
+      </properties>
+    </profile>
     <!-- For the inner loop and ops/bin/mirach: one seed for each model test, no Error Prone, and JVMs that start quickly. -->
     <profile>
       <id>quick</id>

@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Nodes come, are emptied and go, and one loses its disk, while a client writes and reads back what
  * it wrote.
  */
+@Tag("slow")
 class NodeChangesIT {
     private static final Duration SOON = Duration.ofMinutes(2);
     private static final int VOLUME_BYTES = 8 << 20;

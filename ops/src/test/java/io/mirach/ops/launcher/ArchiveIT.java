@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The class-data archive of the assembled distribution, with this test's own java. */
 @EnabledOnOs(OS.LINUX)
+@Tag("slow")
 class ArchiveIT {
     private static final Path HOME = Path.of(System.getProperty("mirach.home"));
 
