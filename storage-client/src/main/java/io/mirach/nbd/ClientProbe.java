@@ -32,7 +32,7 @@ final class ClientProbe {
     private final ReplyWriter writer;
     private final BooleanSupplier owesReply;
     private final CompletableFuture<Void> outcome = new CompletableFuture<>();
-    private final long begunNanos = System.nanoTime();
+    private long begunNanos = System.nanoTime();
     private long pauseNanos;
     private int sentBytes;
     // Null until a byte is sent.
@@ -54,6 +54,12 @@ final class ClientProbe {
         channel.eventLoop().execute(this::look);
     }
 
+    /** Only bytes that are sent from now on count. */
+    void restart() {
+        begunNanos = System.nanoTime();
+        sentBytes = 0;
+    }
+
     /** See {@link ClientPresence#confirm}. */
     CompletableFuture<Void> outcome() {
         return outcome;
@@ -62,6 +68,11 @@ final class ClientProbe {
     /** Whether it is the client's turn. */
     boolean awaitsClient() {
         return sentBytes > 0;
+    }
+
+    /** Whether its byte waits behind replies that the client leaves unread. */
+    boolean isStuck() {
+        return lastByte != null && !lastByte.isDone();
     }
 
     void onInactive() {
@@ -85,8 +96,9 @@ final class ClientProbe {
         if (!writer.canSendAhead() || (sentBytes > 0 && !lastByte.isSuccess())) {
             return false;
         }
-        lastByte = writer.sendAhead();
+        // Counted first: sending may free memory for a write, which restarts this probe.
         sentBytes++;
+        lastByte = writer.sendAhead();
         return true;
     }
 

@@ -18,7 +18,8 @@ import java.util.Objects;
  *     connection the less the less is left, so that small requests never wait for other
  *     connections; the other half is a pool that large ones queue for
  * @param stallTimeout a connection that moves no byte for so long is closed if it holds memory
- *     which others wait for, or if its client has ended and leaves replies unread
+ *     which others wait for, or if its client leaves replies unread and has ended or must prove
+ *     that it is there
  * @param peerTimeout a TCP connection is closed when the client's host has been silent for so long,
  *     though it was asked
  */

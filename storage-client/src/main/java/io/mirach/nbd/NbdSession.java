@@ -296,7 +296,7 @@ public final class NbdSession extends ChannelInboundHandlerAdapter {
                                     limits.stallTimeout().toNanos(),
                                     memoryIsShort)) {
                         LOG.warn(
-                                "{} moved no byte for {}, and others wait for its memory or it has"
+                                "{} moved no byte for {}, and it may hold up others or has"
                                         + " nothing more to ask: closing it",
                                 ctx.channel(),
                                 limits.stallTimeout());

@@ -88,10 +88,13 @@ final class Transmission implements Phase, RequestReader.Listener, ClientPresenc
             return;
         }
         // A client that leaves its replies unread would not answer, and its close is a reset.
-        if (session.isBlocked() && atVolume > 0 && ctx.channel().isWritable()) {
-            confirm().thenRun(task);
-        } else {
+        if (!session.isBlocked() || atVolume == 0 || !ctx.channel().isWritable()) {
             task.run();
+        } else if (isProbing()) {
+            // No restart: a write may wait for this probe, and needs the bytes that are left.
+            probe.outcome().thenRun(() -> unlessAbandoned(task));
+        } else {
+            confirm().thenRun(task);
         }
     }
 
@@ -103,8 +106,9 @@ final class Transmission implements Phase, RequestReader.Listener, ClientPresenc
     @Override
     public CompletableFuture<Void> confirm() {
         if (isProbing()) {
-            // That answer may be older than this question.
-            return probe.outcome().thenCompose(earlier -> confirm());
+            // A write cannot queue: this probe might use up the bytes of that write's own reply.
+            probe.restart();
+            return probe.outcome();
         }
         probe = new ClientProbe(ctx.channel(), writer, () -> atVolume > 0);
         probe.start();
@@ -397,7 +401,9 @@ final class Transmission implements Phase, RequestReader.Listener, ClientPresenc
                         && memory.holdsPooled()
                         && (reader.awaitsPayload() || ignoresProbe || !ctx.channel().isWritable());
         boolean leavesRepliesUnread = hasClientEnded() && (atVolume == 0 || ignoresProbe);
-        return (holdsUpOthers || leavesRepliesUnread)
+        // New sessions, and other connections' writes, may wait for a probe.
+        boolean holdsUpProbe = isProbing() && probe.isStuck();
+        return (holdsUpOthers || holdsUpProbe || leavesRepliesUnread)
                 && nowNanos - lastProgressNanos > timeoutNanos;
     }
 }
