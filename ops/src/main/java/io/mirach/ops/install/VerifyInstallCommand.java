@@ -50,8 +50,7 @@ final class VerifyInstallCommand implements Callable<Integer> {
         faults.addAll(installation.faults());
 
         PrintWriter out = spec.commandLine().getOut();
-        // Whoever put a file there chose its name.
-        faults.forEach(fault -> out.println(fault.replaceAll("\\p{Cc}", "?")));
+        faults.forEach(out::println);
         if (faults.isEmpty()) {
             out.println(
                     installation.fileCount()

@@ -3,6 +3,7 @@ package io.mirach.ops.install;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mirach.cli.LineWriter;
 import io.mirach.model.trust.Sha256;
 import io.mirach.tls.Pem;
 import java.io.IOException;
@@ -46,7 +47,7 @@ class VerifyInstallCommandTest {
 
     private int verify(Optional<Path> key) {
         VerifyInstallCommand command = new VerifyInstallCommand();
-        new CommandLine(command).setOut(new PrintWriter(out));
+        new CommandLine(command).setOut(new LineWriter(new PrintWriter(out)));
         command.folder = home;
         command.key = key;
         return command.call();
@@ -82,7 +83,7 @@ class VerifyInstallCommandTest {
                 .containsExactly(
                         "changed: lib/a.jar",
                         "missing: lib/native/b.so",
-                        "foreign: lib/?x.jar",
+                        "foreign: lib/\\u001bx.jar",
                         "foreign: lib/link.jar");
     }
 
