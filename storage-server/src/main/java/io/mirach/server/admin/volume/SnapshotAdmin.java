@@ -191,8 +191,7 @@ public final class SnapshotAdmin {
         ClusterImage image = leader.readyImage();
         Volume volume = ClusterService.requireVolume(image, name.volume());
         Snapshot snapshot = requireReady(volume, name, guard);
-        if (!guard.equals(IfMatch.ANY)
-                && leader.level().inForce() >= ClusterLevel.CHECKS_AT_APPLY) {
+        if (!guard.ids().isEmpty() && leader.level().inForce() >= ClusterLevel.CHECKS_AT_APPLY) {
             leader.change(
                     new SnapshotCommand.ConfirmDigest(
                             volume.id(), snapshot.id(), request.digest()));
