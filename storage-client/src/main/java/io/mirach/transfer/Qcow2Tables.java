@@ -15,6 +15,7 @@ final class Qcow2Tables {
     private static final long COMPRESSED = 1L << 62;
     private static final int DIRTY = 0x1;
     private static final int CORRUPT = 0x2;
+    private static final int NOT_DEFLATE = 0x8;
     private static final int EXTENDED_ENTRIES = 0x10;
     private static final int MAX_TABLES = 4 << 20;
     private static final int SECTOR_BYTES = 512;
@@ -74,18 +75,22 @@ final class Qcow2Tables {
                 long sectors = ((entry & (COMPRESSED - 1)) >>> offsetBits) + 1;
                 long end = (at / SECTOR_BYTES + sectors) * SECTOR_BYTES;
                 // Its length is rounded up, and the file's need not be.
-                if (end > image.sizeBytes() && !restUnpacks(at)) {
+                if (end > image.sizeBytes() && !restIsWhole(at)) {
                     throw image.damaged("a part of its compressed data is missing");
                 }
             }
         }
     }
 
-    private boolean restUnpacks(long at) throws IOException {
+    private boolean restIsWhole(long at) throws IOException {
         int restBytes = (int) Math.max(0, image.sizeBytes() - at);
+        ByteBuffer rest = image.read(at, restBytes, ByteOrder.BIG_ENDIAN);
+        if ((features & NOT_DEFLATE) != 0) {
+            return ZstdFrames.areWhole(rest);
+        }
         Inflater inflater = new Inflater(true);
         try {
-            inflater.setInput(image.read(at, restBytes, ByteOrder.BIG_ENDIAN));
+            inflater.setInput(rest);
             byte[] cluster = new byte[1 << clusterBits];
             return inflater.inflate(cluster) == cluster.length;
         } catch (DataFormatException e) {

@@ -165,6 +165,30 @@ class QemuImgTest {
         assertNoCutChangesTheDisk(image, ImageFormat.QCOW2, 1, 511, 1024, 32 << 10);
     }
 
+    @ParameterizedTest
+    @CsvSource({"zlib, 64k", "zstd, 512", "zstd, 64k", "zstd, 2M"})
+    void anImageMayEndWithItsLastCompressedByte(String compression, String cluster)
+            throws Exception {
+        Path image = folder.resolve("packed");
+        String options = "-ocompression_type=" + compression + ",cluster_size=" + cluster;
+        ClientTool.run("qemu-img", "create", "-fqcow2", options, image.toString(), "2M")
+                .succeeded();
+        // Unlike qemu-img convert, this does not fill the last sector.
+        ClientTool.run("qemu-io", "-c", "write -c -P 7 0 " + cluster, image.toString()).succeeded();
+        byte[] bytes = Files.readAllBytes(image);
+        assertThat(bytes.length % 512).isNotZero();
+
+        assertThat(Arrays.copyOf(imported(image, ImageFormat.QCOW2), 512)).containsOnly(7);
+
+        // The last bytes of deflate may hold only the mark of its end.
+        for (int cut = compression.equals("zlib") ? 3 : 1; cut <= bytes.length % 512; cut++) {
+            try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
+                file.setLength(bytes.length - cut);
+            }
+            assertRefused(ErrorCode.MALFORMED, "compressed data", image, ImageFormat.QCOW2);
+        }
+    }
+
     @Test
     void aCutInATableIsFound() throws Exception {
         Path image = image("disk", "qcow2");
