@@ -1,12 +1,12 @@
 package io.mirach.admin;
 
 import java.io.IOException;
-import java.util.Set;
 
 /** A proxy has answered in place of its node, which is away or late. */
 final class ProxyFailure extends IOException {
     private static final long serialVersionUID = 1L;
-    private static final Set<Integer> NOT_PASSED_ON = Set.of(408, 429, 503);
+    private static final int REQUEST_TIMEOUT = 408;
+    private static final int TOO_MANY_REQUESTS = 429;
 
     private final int status;
 
@@ -17,14 +17,15 @@ final class ProxyFailure extends IOException {
 
     /** Fails if the answer is such a one. Some proxies have statuses of their own above 504. */
     static void check(Answer answer) throws ProxyFailure {
-        if ((answer.status() >= 502 || NOT_PASSED_ON.contains(answer.status()))
+        int status = answer.status();
+        if ((status >= 502 || status == REQUEST_TIMEOUT || status == TOO_MANY_REQUESTS)
                 && answer.error().isEmpty()) {
-            throw new ProxyFailure(answer.status());
+            throw new ProxyFailure(status);
         }
     }
 
-    /** 502 also comes when the node dies with the request in its hands. */
+    /** Any other may come after the node got the request: Envoy answers 503 if it dies then. */
     boolean wasNeverSent() {
-        return NOT_PASSED_ON.contains(status);
+        return status == TOO_MANY_REQUESTS;
     }
 }

@@ -205,7 +205,7 @@ class AdminClientTest {
     @ParameterizedTest
     @CsvSource({
         "502, <html>, UNKNOWN_OUTCOME",
-        "503, null, UNREACHABLE",
+        "503, null, UNKNOWN_OUTCOME",
         "504, {\"code\": 504}, UNKNOWN_OUTCOME",
         "429, '', UNREACHABLE"
     })
@@ -224,9 +224,10 @@ class AdminClientTest {
         assertThat(failureOf(alone::emptyTrash).code()).isEqualTo(ofChange);
     }
 
-    @Test
-    void aChangeThatAProxyGaveUpOnIsNotRepeated() {
-        first.raw("GET /healthz", 200, "ok").raw("DELETE /v1/trash", 504, "<html>");
+    @ParameterizedTest
+    @CsvSource({"408", "502", "503", "504"})
+    void aChangeThatAProxyGaveUpOnIsNotRepeated(int status) {
+        first.raw("GET /healthz", 200, "ok").raw("DELETE /v1/trash", status, "<html>");
 
         assertThat(failureOf(client().forOneTask()::emptyTrash).code())
                 .isEqualTo(ErrorCode.UNKNOWN_OUTCOME);
