@@ -96,6 +96,14 @@ public interface ReplicatedStateMachine<R> extends AutoCloseable {
      */
     default void roleChanged(RoleChange change) {}
 
+    /**
+     * Whether somebody waits for what followers apply. They then hear of each commit at once, by a
+     * message of its own; else with a later entry or heartbeat. Never changes.
+     */
+    default boolean isReadAtFollowers() {
+        return false;
+    }
+
     @Override
     void close();
 }

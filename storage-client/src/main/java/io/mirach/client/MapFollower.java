@@ -27,15 +27,17 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Follows the topology, and the volumes that a client uses, by long polls at one member of the meta
- * group after another: a node that died, or lags, is not followed for long. Listeners are called on
- * its one thread, so that neither large maps nor slow listeners hold up an event loop. {@link
- * #image}, {@link #refresh}, {@link #onImage}, {@link #await}, {@link #newest} and {@link
- * #ofAnyMember} may be used by any thread; all else is confined to the map thread.
+ * group after another: a node that died, or lags, is not followed for long, and a {@link
+ * SecondPoll} brings the news meanwhile. Listeners are called on its one thread, so that neither
+ * large maps nor slow listeners hold up an event loop. {@link #image}, {@link #refresh}, {@link
+ * #onImage}, {@link #await}, {@link #newest} and {@link #ofAnyMember} may be used by any thread;
+ * all else is confined to the map thread.
  */
 final class MapFollower implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MapFollower.class);
@@ -52,6 +54,7 @@ final class MapFollower implements AutoCloseable {
     // So that clients begin at different members.
     private final int spread;
     private final ScheduledThreadPoolExecutor thread;
+    private final SecondPoll second;
     private final List<Consumer<ClusterImage>> listeners = new CopyOnWriteArrayList<>();
     private final CompletableFuture<ClusterImage> first = new CompletableFuture<>();
     // Added and removed on the map thread, failed by whoever closes.
@@ -67,6 +70,7 @@ final class MapFollower implements AutoCloseable {
     private long polls;
     private long startDeadlineNanos;
     private int turn;
+    private int refreshes;
     private int failuresInARow;
     private int earlyAnswersInARow;
     private long pollStartedNanos;
@@ -87,6 +91,7 @@ final class MapFollower implements AutoCloseable {
                             mapThread.setDaemon(true);
                             return mapThread;
                         });
+        this.second = new SecondPoll(member -> ask(member, Pulse.shorten(POLL)), thread);
         thread.setRemoveOnCancelPolicy(true);
         thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
@@ -121,7 +126,10 @@ final class MapFollower implements AutoCloseable {
         return first;
     }
 
-    /** Asks for a newer map at once, at another node. Cheap when one is being asked already. */
+    /**
+     * Asks for a newer map at once, at one node after another. Cheap when one is being asked
+     * already.
+     */
     void refresh() {
         if (refreshing.compareAndSet(false, true)) {
             execute(this::askOnce);
@@ -258,35 +266,44 @@ final class MapFollower implements AutoCloseable {
             return;
         }
         long poll = ++polls;
-        long before = known.map(current -> current.image().version()).orElse(NOTHING_KNOWN);
         pollStartedNanos = System.nanoTime();
-        ask(Pulse.shorten(POLL))
-                .whenComplete(
-                        (reply, failure) ->
-                                execute(
-                                        () -> {
-                                            if (failure == null) {
-                                                reply.ifPresent(this::take);
-                                            }
-                                            if (poll == polls) {
-                                                if (failure == null) {
-                                                    polled(
-                                                            reply.filter(
-                                                                            news ->
-                                                                                    news.image()
-                                                                                                    .version()
-                                                                                            > before)
-                                                                    .isPresent());
-                                                } else {
-                                                    failed(failure);
-                                                }
-                                            }
-                                        }));
+        ask(member(0), Pulse.shorten(POLL))
+                .whenCompleteAsync(
+                        (newer, failure) -> {
+                            if (poll != polls) {
+                                return;
+                            }
+                            if (failure == null) {
+                                polled(newer);
+                            } else {
+                                failed(failure);
+                            }
+                        },
+                        this::execute);
+        if (known.isPresent()) {
+            second.among(IntStream.range(1, addresses.size()).mapToObj(this::member).toList());
+        }
     }
 
-    private CompletableFuture<Optional<MapPoll.Known>> ask(Duration wait) {
-        return MapPoll.at(addresses.get(Math.floorMod(turn, addresses.size())), connections, thread)
-                .part(known, wanted.get(), wait);
+    /** Counted from the one whose turn it is. */
+    private String member(int offset) {
+        return addresses.get(Math.floorMod(turn + offset, addresses.size()));
+    }
+
+    /**
+     * Takes the answer, and completes with whether it is newer than what was known at the start.
+     */
+    private CompletableFuture<Boolean> ask(String member, Duration wait) {
+        long before = known.map(current -> current.image().version()).orElse(NOTHING_KNOWN);
+        return MapPoll.at(member, connections, thread)
+                .part(known, wanted.get(), wait)
+                .thenApplyAsync(
+                        reply -> {
+                            reply.ifPresent(this::take);
+                            return reply.filter(news -> news.image().version() > before)
+                                    .isPresent();
+                        },
+                        this::execute);
     }
 
     private void polled(boolean newer) {
@@ -379,8 +396,9 @@ final class MapFollower implements AutoCloseable {
         MapScope scope = MapScope.ofGateway(now.gateway().orElseThrow(), offered);
         adopt(new MapPoll.Known(scope.cut(answer.image()), scope));
         if (!followed.containsAll(offered)) {
-            // The poll that waits would not tell of the new ones.
+            // The polls that wait would not tell of the new ones.
             pollIn(0);
+            second.next();
         }
         return true;
     }
@@ -424,18 +442,8 @@ final class MapFollower implements AutoCloseable {
             refreshing.set(false);
             return;
         }
-        // Not the node that the long poll waits at: that one has told all it knows.
-        turn++;
-        ask(Duration.ZERO)
-                .whenComplete(
-                        (update, failure) ->
-                                execute(
-                                        () -> {
-                                            refreshing.set(false);
-                                            if (failure == null) {
-                                                update.ifPresent(this::take);
-                                            }
-                                        }));
+        ask(member(++refreshes), Duration.ZERO)
+                .whenComplete((newer, failure) -> refreshing.set(false));
     }
 
     private static String rootMessage(Throwable failure) {

@@ -380,6 +380,9 @@ final class RatisGroup<R>
     public void applied(long index) {
         members.applied(index);
         checkpoints.applied();
+        if (userStateMachine.isReadAtFollowers()) {
+            view.tellCommit(index);
+        }
     }
 
     @Override

@@ -59,6 +59,11 @@ final class ReplicaView {
         appenders.put(PeerIds.uuid(appender.getFollowerId()), appender);
     }
 
+    /** Does nothing unless this replica leads. */
+    void tellCommit(long index) {
+        appenders.values().forEach(appender -> appender.tellCommit(index));
+    }
+
     void leadsNoMore() {
         appenders.clear();
     }

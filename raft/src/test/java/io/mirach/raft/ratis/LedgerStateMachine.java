@@ -48,6 +48,7 @@ final class LedgerStateMachine implements ReplicatedStateMachine<LedgerStateMach
     private LogPosition applied = LogPosition.NONE;
     private long bytes;
     private boolean closed;
+    volatile boolean readAtFollowers;
     private volatile RuntimeException failNextApply;
     private volatile RuntimeException failNextCheckpoint;
     private volatile Runnable duringApply = () -> {};
@@ -318,5 +319,10 @@ final class LedgerStateMachine implements ReplicatedStateMachine<LedgerStateMach
     /** Runs on the apply thread before each entry. */
     void duringApply(Runnable action) {
         duringApply = action;
+    }
+
+    @Override
+    public boolean isReadAtFollowers() {
+        return readAtFollowers;
     }
 }

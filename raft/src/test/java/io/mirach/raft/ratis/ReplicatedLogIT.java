@@ -22,10 +22,13 @@ import io.netty.buffer.PooledByteBufAllocator;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -95,6 +98,23 @@ class ReplicatedLogIT {
                                                 node ->
                                                         node.machine(group).confirmedPlaces()
                                                                 == 1));
+    }
+
+    @Test
+    void followersThatAreReadHearOfACommitBeforeTheNextHeartbeat() throws InterruptedException {
+        leader.machine(group).readAtFollowers = true;
+        Semaphore applied = new Semaphore(0);
+        cluster.followers(group).forEach(node -> node.machine(group).duringApply(applied::release));
+        long[] lateMs = new long[15];
+        for (int i = 0; i < lateMs.length; i++) {
+            get(log.propose(command("c" + i)));
+            long committed = System.nanoTime();
+            assertThat(applied.tryAcquire(2, 1, TimeUnit.MINUTES)).isTrue();
+            lateMs[i] = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - committed);
+        }
+        Arrays.sort(lateMs);
+        // Heartbeats are 150 ms apart.
+        assertThat(lateMs[lateMs.length / 2]).isLessThan(60);
     }
 
     /** So that the cluster notices a disk that is slow only with the state. */

@@ -170,6 +170,11 @@ public final class MetadataStateMachine implements ReplicatedStateMachine<MetaRe
     }
 
     @Override
+    public boolean isReadAtFollowers() {
+        return true;
+    }
+
+    @Override
     public void close() {
         store.close();
     }

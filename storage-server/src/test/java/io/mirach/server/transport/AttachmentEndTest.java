@@ -10,12 +10,15 @@ import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Opcode;
 import io.netty.buffer.ByteBuf;
+import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** How an attachment ends: fenced, revoked, given back, or with its client. */
 class AttachmentEndTest extends ClientOnFakeCluster {
@@ -55,6 +58,25 @@ class AttachmentEndTest extends ClientOnFakeCluster {
     void idleAttachmentLearnsFromTheMapThatItIsOver() {
         cluster.grant(Attachment.Mode.READ_WRITE, "other");
         assertFails(volume.closed(), ErrorCode.FENCED);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void aMemberThatLagsHidesNoNews(int lagging) {
+        cluster.fault =
+                (node, opcode, body, real) -> {
+                    if (opcode == Opcode.GET_MAP && node == lagging) {
+                        body.release();
+                        return new CompletableFuture<>();
+                    }
+                    return real.handle(Caller.anyone(""), body);
+                };
+        // The first is told to the polls that wait already.
+        for (int change = 0; change < 3; change++) {
+            cluster.grant(Attachment.Mode.READ_WRITE, "other");
+            await().atMost(Duration.ofSeconds(10))
+                    .until(() -> client.image().version() == cluster.image().version());
+        }
     }
 
     @Test

@@ -138,6 +138,12 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
         }
     }
 
+    /** The follower is to hear that this entry is committed, as soon as it has it. Any thread. */
+    public void tellCommit(long index) {
+        commits.urge(index);
+        sendSoon();
+    }
+
     private void sendSoon() {
         if (due.compareAndSet(false, true)) {
             try {
@@ -267,7 +273,7 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
         if (needsBackfill && noticeDue()) {
             sendNotice(firstAvailable);
         }
-        boolean heartbeatDue = getHeartbeatWaitTimeMs() <= 0;
+        boolean heartbeatDue = commits.takeUrgent(getFollower()) || getHeartbeatWaitTimeMs() <= 0;
         boolean entries = !needsBackfill && hasAppendEntries() && window.hasRoom();
         if (!entries && !heartbeatDue) {
             return false;

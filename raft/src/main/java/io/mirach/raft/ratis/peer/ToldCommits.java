@@ -2,6 +2,7 @@ package io.mirach.raft.ratis.peer;
 
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.server.leader.FollowerInfo;
 
 /**
  * What one follower is told of commits. A follower that hears of each commit applies each entry by
@@ -13,6 +14,25 @@ final class ToldCommits {
 
     private long toldNanos = System.nanoTime() - INTERVAL_NANOS;
     private long told;
+    private volatile long urgent;
+    private long urgentTold;
+
+    /** This commit must not wait. Any one thread. */
+    void urge(long index) {
+        urgent = index;
+    }
+
+    /**
+     * Whether to send a heartbeat now. A follower ignores the commit of what it has yet to sync.
+     */
+    boolean takeUrgent(FollowerInfo follower) {
+        long due = Math.min(urgent, follower.getMatchIndex());
+        if (due <= urgentTold) {
+            return false;
+        }
+        urgentTold = due;
+        return true;
+    }
 
     /** Leaves out what the follower needs not know, also how far the others are. */
     AppendEntriesRequestProto trim(AppendEntriesRequestProto request) {
