@@ -23,6 +23,7 @@ import io.mirach.protocol.cluster.AttachReply;
 import io.mirach.protocol.cluster.AttachRequest;
 import io.mirach.protocol.cluster.DetachRequest;
 import io.mirach.protocol.cluster.EndedExport;
+import io.mirach.protocol.cluster.GatewayRun;
 import io.mirach.protocol.cluster.MapScope;
 import io.mirach.protocol.cluster.RegisterGateway;
 import io.mirach.protocol.cluster.RenewAttachments;
@@ -42,6 +43,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** The native client: one per process and cluster, made by {@link MirachClients}. */
 final class ClusterClient implements MirachClient {
@@ -67,6 +69,8 @@ final class ClusterClient implements MirachClient {
     private final AttachmentRenewals renewals;
     private final TrustFollower trust;
     private volatile boolean closed;
+    private volatile Optional<String> place = Optional.empty();
+    private volatile Supplier<List<GatewayRun.Served>> serving = List::of;
     // Confined to the map thread.
     private Map<String, StorageNode> lookedUp = Map.of();
 
@@ -147,6 +151,12 @@ final class ClusterClient implements MirachClient {
     }
 
     @Override
+    public void runsAt(String place, Supplier<List<GatewayRun.Served>> serving) {
+        this.serving = serving;
+        this.place = Optional.of(place);
+    }
+
+    @Override
     public AutoCloseable onImage(Consumer<ClusterImage> listener) {
         return map.onImage(listener);
     }
@@ -190,7 +200,9 @@ final class ClusterClient implements MirachClient {
                         config.host(),
                         config.ownerSecret(),
                         options.force(),
-                        options.migrationWindow().toMillis());
+                        options.migrationWindow().toMillis(),
+                        ClusterLevel.TOLD,
+                        place);
         CompletableFuture<AttachedSession> result = new CompletableFuture<>();
         // One attempt as long as all may take: asking again would start over with a new epoch.
         meta(Opcode.ATTACH, request, config.attachTimeout(), config.attachTimeout())
@@ -349,7 +361,8 @@ final class ClusterClient implements MirachClient {
                                 plainClients == 0
                                         ? OptionalInt.empty()
                                         : OptionalInt.of(plainClients),
-                                routing.stalls()),
+                                routing.stalls(),
+                                place.map(at -> new GatewayRun(at, serving.get()))),
                         REGISTER_TIMEOUT,
                         REGISTER_TIMEOUT)
                 .thenAccept(ByteBuf::release);

@@ -8,6 +8,7 @@ import io.mirach.model.SnapshotName;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.cluster.EndedExport;
+import io.mirach.protocol.cluster.GatewayRun;
 import io.mirach.protocol.cluster.MapScope;
 import java.util.HashSet;
 import java.util.List;
@@ -16,6 +17,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * A consuming host's way into one cluster: follows the cluster map, attaches volumes. Thread-safe;
@@ -111,6 +113,12 @@ public interface MirachClient extends AutoCloseable {
 
     /** From now on, samples the network to the nodes in use, and tells this listener alone. */
     void timeRoundTrips(RoundTrips listener);
+
+    /**
+     * From now on, attachments and announcements say which process of the gateway this is; see
+     * {@link GatewayRun}.
+     */
+    default void runsAt(String place, Supplier<List<GatewayRun.Served>> serving) {}
 
     /** Announces a gateway; repeat every few seconds while it lives. */
     default CompletableFuture<Void> registerGateway(Gateway gateway) {

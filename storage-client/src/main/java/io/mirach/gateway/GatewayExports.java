@@ -16,6 +16,7 @@ import io.mirach.nbd.NbdExport;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.cluster.EndedExport;
+import io.mirach.protocol.cluster.GatewayRun;
 import io.mirach.protocol.cluster.MapScope;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -46,6 +47,7 @@ final class GatewayExports implements ExportCatalog {
     private final Map<VolumeId, ServedVolume> served = new ConcurrentHashMap<>();
     private final SnapshotExports snapshots;
     private volatile boolean closing;
+    private volatile Runnable orderServed = () -> {};
 
     GatewayExports(
             MirachClient client, String gateway, boolean autoAttach, GatewayMetrics metrics) {
@@ -65,7 +67,10 @@ final class GatewayExports implements ExportCatalog {
             Volume volume = image.volumes().get(access.volume());
             access.exportAt(gateway)
                     .filter(export -> isAvailable(volume))
-                    .ifPresent(export -> served(volume).order(export.mode(), export.order()));
+                    .ifPresent(
+                            export ->
+                                    served(volume)
+                                            .order(export.mode(), export.order(), orderServed));
         }
         served.forEach(
                 (id, volume) -> {
@@ -318,6 +323,15 @@ final class GatewayExports implements ExportCatalog {
                 served.values().stream()
                         .map(ServedVolume::settle)
                         .toArray(CompletableFuture<?>[]::new));
+    }
+
+    /** Runs {@code listener}, which must not block, whenever an order has been carried out. */
+    void onOrderServed(Runnable listener) {
+        orderServed = listener;
+    }
+
+    List<GatewayRun.Served> serving() {
+        return served.values().stream().flatMap(volume -> volume.serving().stream()).toList();
     }
 
     /** The exports that were taken from this gateway and are not offered again. */

@@ -20,9 +20,11 @@ import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -50,6 +52,7 @@ final class GatewayProcess implements AutoCloseable {
     private volatile List<NbdAddress> addresses = List.of();
     private final ScheduledExecutorService announcer =
             Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("announce", true));
+    private final AtomicBoolean announceDue = new AtomicBoolean();
     private final CountDownLatch closed = new CountDownLatch(1);
     private Optional<GatewayHttp> http = Optional.empty();
     private Optional<Metrics.Beans> beans = Optional.empty();
@@ -136,6 +139,7 @@ final class GatewayProcess implements AutoCloseable {
 
     private void serve() {
         client.timeRoundTrips(metrics::roundTrip);
+        client.runsAt(stateDir.place(), exports::serving);
         if (config.autoAttach()) {
             exports.releaseLeftovers();
         }
@@ -150,6 +154,7 @@ final class GatewayProcess implements AutoCloseable {
                                 address ->
                                         GatewayHttp.start(
                                                 address, metrics::page, this::isInClosedCluster));
+        exports.onOrderServed(this::announceSoon);
         Pulse.start(announcer, Duration.ZERO, GatewayConfig.ANNOUNCE_INTERVAL, this::tick);
         LOG.info(
                 "gateway {} serves {}{}",
@@ -178,6 +183,22 @@ final class GatewayProcess implements AutoCloseable {
 
     private void tick() {
         exports.retryOrders();
+        announce();
+    }
+
+    /** Whoever gave an order may wait to hear of it. */
+    private void announceSoon() {
+        if (announceDue.compareAndSet(false, true)) {
+            try {
+                announcer.execute(this::announce);
+            } catch (RejectedExecutionException e) {
+                LOG.debug("announcements have ended");
+            }
+        }
+    }
+
+    private void announce() {
+        announceDue.set(false);
         try {
             keyring.reloadUnlessJoined();
             sockets.follow(exports.owners(client.image()), true);

@@ -11,6 +11,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.cluster.EndedExport;
+import io.mirach.protocol.cluster.GatewayRun;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -73,8 +74,9 @@ final class ServedVolume {
      * {@code mirach attach}: keeps the volume attached in that mode.
      *
      * @param number of the order: another one is one to attach again, should it have been fenced
+     * @param served runs when a new order is carried out; must not block
      */
-    synchronized void order(Attachment.Mode wanted, long number) {
+    synchronized void order(Attachment.Mode wanted, long number, Runnable served) {
         if (ordered && order == number) {
             return;
         }
@@ -86,7 +88,13 @@ final class ServedVolume {
         fenced = false;
         mode = wanted;
         LOG.info("ordered to serve {} {}", name, wanted);
-        attachIfOrdered();
+        ensureAttached(mode).thenRun(served);
+    }
+
+    synchronized Optional<GatewayRun.Served> serving() {
+        return isAttached()
+                ? Optional.of(new GatewayRun.Served(attachment.join().epoch(), ordered ? order : 0))
+                : Optional.empty();
     }
 
     /** Attaches what is ordered and is not attached, for instance because it was in use. */

@@ -1,5 +1,7 @@
 package io.mirach.gateway;
 
+import io.mirach.config.HostName;
+import io.mirach.model.trust.Sha256;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.tls.PrivateFiles;
@@ -12,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -25,11 +28,15 @@ final class StateDir implements AutoCloseable {
     private static final String SECRET_FILE = "owner-secret";
     private static final String LOCK_FILE = "lock";
     private static final int SECRET_BYTES = 32;
+    private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
+    private static final int PLACE_DIGITS = 16;
 
     private final FileChannel lockChannel;
     private final String ownerSecret;
+    private final String place;
 
-    private StateDir(FileChannel lockChannel, String ownerSecret) {
+    private StateDir(FileChannel lockChannel, String ownerSecret, String place) {
+        this.place = place;
         this.lockChannel = lockChannel;
         this.ownerSecret = ownerSecret;
     }
@@ -43,7 +50,7 @@ final class StateDir implements AutoCloseable {
             }
             FileChannel lockChannel = lock(folder);
             try {
-                return new StateDir(lockChannel, secret(folder));
+                return new StateDir(lockChannel, secret(folder), placeOf(folder));
             } catch (IOException | RuntimeException failure) {
                 lockChannel.close();
                 throw failure;
@@ -79,6 +86,16 @@ final class StateDir implements AutoCloseable {
         return channel;
     }
 
+    /** Names the lock: this file, under this running kernel. */
+    private static String placeOf(Path folder) throws IOException {
+        String machine =
+                Files.isReadable(BOOT_ID) ? Files.readString(BOOT_ID) : HostName.find().orElse("");
+        Object file =
+                Files.readAttributes(folder.resolve(LOCK_FILE), BasicFileAttributes.class)
+                        .fileKey();
+        return Sha256.ofText(machine + file).substring(0, PLACE_DIGITS);
+    }
+
     private static String secret(Path folder) throws IOException {
         Path file = folder.resolve(SECRET_FILE);
         try {
@@ -106,6 +123,11 @@ final class StateDir implements AutoCloseable {
 
     private static FileAttribute<Set<PosixFilePermission>> onlyOwner(String permissions) {
         return PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(permissions));
+    }
+
+    /** See {@link io.mirach.protocol.cluster.GatewayRun#place}. */
+    String place() {
+        return place;
     }
 
     String ownerSecret() {

@@ -8,7 +8,7 @@ import java.util.Objects;
  * @param gateway the holder, by its name
  * @param host the holder's host name, for people
  * @param ownerProofSha256 hex SHA-256 of the secret that proves the holder is the same owner when
- *     it comes back
+ *     it comes back; from level 4 on, a gateway's is followed by a colon and where it runs
  * @param grantedAtMs wall clock, milliseconds since 1970; for people only
  * @param revokedBecause why it was taken from its holder; empty while it was not, and if the holder
  *     gives it back

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -59,5 +60,20 @@ class StateDirTest {
         assertThatThrownBy(() -> StateDir.open(file.resolve("x")))
                 .isInstanceOf(MirachException.class)
                 .hasMessageContaining("cannot use state-dir");
+    }
+
+    @Test
+    void aRestartHasTheSamePlaceAndACopyHasAnother(@TempDir Path copy) throws IOException {
+        String place;
+        try (StateDir first = StateDir.open(folder)) {
+            place = first.place();
+        }
+        for (String file : List.of("lock", "owner-secret")) {
+            Files.copy(folder.resolve(file), copy.resolve(file));
+        }
+        try (StateDir again = StateDir.open(folder);
+                StateDir copied = StateDir.open(copy)) {
+            assertThat(again.place()).isEqualTo(place).isNotEqualTo(copied.place());
+        }
     }
 }

@@ -96,7 +96,7 @@ final class RatisGroup<R>
         this.host = host;
         this.userStateMachine = userStateMachine;
         this.stateMachine = new EntryStateMachine<>(userStateMachine, this);
-        this.executor = new GroupThread("mirach-propose-" + shortId());
+        this.executor = new GroupThread("mirach-propose-" + groupId.toString().substring(0, 8));
         RaftHostConfig config = host.config();
         this.view = new ReplicaView(groupId, stateMachine, userStateMachine::durablePosition);
         this.votingRight = new VotingRight(config.peerId(), view);
@@ -117,10 +117,6 @@ final class RatisGroup<R>
                         this,
                         this::leaderHint,
                         times);
-    }
-
-    private String shortId() {
-        return groupId.toString().substring(0, 8);
     }
 
     EntryStateMachine<R> stateMachine() {

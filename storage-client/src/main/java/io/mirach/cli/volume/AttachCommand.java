@@ -176,8 +176,12 @@ public final class AttachCommand extends ChangeCommand {
         List<String> inTheWay =
                 volume.attachments().stream()
                         .filter(a -> a.state() != Attachment.State.RELEASING)
-                        .filter(a -> !a.gateway().equals(chosen.name()))
-                        .filter(a -> !a.mode().goesWith(mode()) && a.expiresInMs() > 0)
+                        .filter(
+                                a ->
+                                        a.gateway().equals(chosen.name())
+                                                ? a.mode() != mode()
+                                                : !a.mode().goesWith(mode()))
+                        .filter(a -> a.expiresInMs() > 0)
                         .map(AttachmentView::gateway)
                         .toList();
         if (!inTheWay.isEmpty() && !force && !migrate) {

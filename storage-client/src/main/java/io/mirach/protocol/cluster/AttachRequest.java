@@ -1,8 +1,10 @@
 package io.mirach.protocol.cluster;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.Printable;
+import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
@@ -15,6 +17,7 @@ import java.util.OptionalInt;
  * @param migrationWindowMs for how long the present holder may go on beside this one; 0 for none
  * @param ownerSecret what proves the owner when it comes back; only its hash is kept
  * @param level the highest that the sender can work at; empty for 0
+ * @param place see {@link GatewayRun#place}; empty if the secret alone is to prove the owner
  */
 public record AttachRequest(
         String volume,
@@ -24,11 +27,35 @@ public record AttachRequest(
         String ownerSecret,
         boolean force,
         long migrationWindowMs,
-        OptionalInt level) {
+        OptionalInt level,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> place) {
 
     public AttachRequest {
+        place.ifPresent(GatewayRun::checkPlace);
         Printable.check("a gateway's name", gateway, RegisterGateway.MAX_NAME_CHARS);
         Printable.check("a host's name", host, RegisterGateway.MAX_NAME_CHARS);
+    }
+
+    /** Without a place. */
+    public AttachRequest(
+            String volume,
+            Attachment.Mode mode,
+            String gateway,
+            String host,
+            String ownerSecret,
+            boolean force,
+            long migrationWindowMs,
+            OptionalInt level) {
+        this(
+                volume,
+                mode,
+                gateway,
+                host,
+                ownerSecret,
+                force,
+                migrationWindowMs,
+                level,
+                Optional.empty());
     }
 
     /** Of this release. */

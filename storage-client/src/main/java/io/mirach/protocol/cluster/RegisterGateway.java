@@ -17,6 +17,7 @@ import java.util.OptionalInt;
  * @param level the highest that the sender can work at; empty for 0
  * @param plainClients how many NBD clients on other hosts it serves without TLS; empty for none
  * @param stalls empty if there are none
+ * @param run empty from older releases
  */
 public record RegisterGateway(
         Gateway gateway,
@@ -24,7 +25,8 @@ public record RegisterGateway(
         Optional<String> httpAddress,
         OptionalInt level,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) OptionalInt plainClients,
-        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Stalls> stalls) {
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Stalls> stalls,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<GatewayRun> run) {
     static final int MAX_NAME_CHARS = 255;
     private static final int MAX_URIS_CHARS = 4096;
 
@@ -40,14 +42,14 @@ public record RegisterGateway(
         httpAddress = Objects.requireNonNullElse(httpAddress, Optional.empty());
     }
 
-    /** Without stalls. */
+    /** Without stalls and run. */
     public RegisterGateway(
             Gateway gateway,
             List<EndedExport> ended,
             Optional<String> httpAddress,
             OptionalInt level,
             OptionalInt plainClients) {
-        this(gateway, ended, httpAddress, level, plainClients, Optional.empty());
+        this(gateway, ended, httpAddress, level, plainClients, Optional.empty(), Optional.empty());
     }
 
     /** Of this release, without such clients. */

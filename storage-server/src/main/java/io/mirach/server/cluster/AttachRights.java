@@ -44,8 +44,7 @@ record AttachRights(Caller caller, Opcode action, Authenticator.Refusals refusal
 
     /** An epoch never changes its owner, so this still holds when a release is applied. */
     void requireOwner(Attachment attachment, String proof) {
-        if (!attachment.ownerProofSha256().equals(proof)
-                || !caller.isHolder(attachment.gateway())) {
+        if (!Resumptions.isOwner(attachment, proof) || !caller.isHolder(attachment.gateway())) {
             String what = attachment.epoch() + " of " + attachment.volume();
             throw noted(
                     what,

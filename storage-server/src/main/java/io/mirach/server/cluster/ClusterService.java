@@ -69,6 +69,7 @@ public final class ClusterService {
     private final Clock clock;
     private final Upgrade upgrade;
     private final NewsOfNodes news;
+    private final Resumptions resumptions;
 
     public ClusterService(
             StorageNode self,
@@ -82,6 +83,7 @@ public final class ClusterService {
         this.meta = meta;
         this.observations = observations;
         this.terms = terms;
+        this.resumptions = new Resumptions(observations.gatewayRuns(), terms);
         this.clock = clock;
         this.news = new NewsOfNodes(observations, clock::millis);
         this.upgrade = new Upgrade(map, meta, observations, terms);
@@ -216,10 +218,11 @@ public final class ClusterService {
                                             request.mode(),
                                             request.gateway(),
                                             request.host(),
-                                            Sha256.ofText(request.ownerSecret()),
+                                            Resumptions.proof(
+                                                    request, meta.state().level().inForce()),
                                             request.force(),
                                             request.migrationWindowMs(),
-                                            expired(volume.id()),
+                                            resumptions.over(request, image.accessTo(volume.id())),
                                             clock.millis());
                             rights.requireAttach(image, volume, attach);
                             return orders(caller, Opcode.ATTACH)
@@ -332,7 +335,7 @@ public final class ClusterService {
                             .attachment(each.epoch())
                             .filter(a -> a.gateway().equals(request.gateway()))
                             .filter(a -> caller.mayUse(image, a))
-                            .filter(a -> a.ownerProofSha256().equals(proof));
+                            .filter(a -> Resumptions.isOwner(a, proof));
             if (attachment.filter(Attachment::held).isPresent()) {
                 held.add(each.epoch());
             } else {
@@ -373,6 +376,15 @@ public final class ClusterService {
         requireName("gateway", gateway.name());
         requireLeader();
         upgrade.admit(gateway.name(), request.level());
+        if (!map.image().gateways().containsKey(gateway.name())) {
+            observations.gatewayRuns().forget(gateway.name());
+        }
+        if (!request.run()
+                .map(run -> observations.gatewayRuns().heard(gateway, run))
+                .orElse(true)) {
+            // Clients must not be sent to the addresses of a copy.
+            return CompletableFuture.completedFuture(null);
+        }
         observations.heardGateway(request);
         if (gateway.equals(map.image().gateways().get(gateway.name()))) {
             return CompletableFuture.completedFuture(null);

@@ -65,6 +65,7 @@ public final class NodeObservations {
     // By data dirs with their addresses: two processes may say to be the same node.
     private final Map<List<DataDir>, Long> heardAt = new HashMap<>();
     private final Map<String, Moved> moved = new HashMap<>();
+    private final GatewayRuns gatewayRuns;
     private long leadingSinceNanos;
 
     /**
@@ -73,6 +74,7 @@ public final class NodeObservations {
     public NodeObservations(LongSupplier nanoTime, IntSupplier nodeCount) {
         this.nanoTime = nanoTime;
         this.nodeCount = nodeCount;
+        this.gatewayRuns = new GatewayRuns(nanoTime);
         this.leadingSinceNanos = nanoTime.getAsLong();
     }
 
@@ -81,6 +83,7 @@ public final class NodeObservations {
         nodes.clear();
         replicas.clear();
         gateways.clear();
+        gatewayRuns.clear();
         leaders.clear();
         lastLedNanos.clear();
         suspects.clear();
@@ -235,6 +238,10 @@ public final class NodeObservations {
                         .filter(this::isUp)
                         .toList();
         cutOff.heard(told.gateway().name(), unreachable, nanoTime.getAsLong());
+    }
+
+    public GatewayRuns gatewayRuns() {
+        return gatewayRuns;
     }
 
     /** What a gateway last said of itself. */

@@ -7,6 +7,7 @@ import io.mirach.model.Epoch;
 import io.mirach.model.Export;
 import io.mirach.model.VolumeId;
 import java.util.List;
+import java.util.Optional;
 
 /** Changes of who may use a volume, and where it is offered. */
 public sealed interface AccessCommand extends MetaCommand {
@@ -92,6 +93,29 @@ public sealed interface AccessCommand extends MetaCommand {
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return ExportChanges.set(state, image, this);
+        }
+    }
+
+    /** The same, but it takes force to change the mode of an attachment: that ends its sessions. */
+    record SetExportKeepingMode(SetExport order) implements AccessCommand {
+        @Override
+        public int level() {
+            return ClusterLevel.CHECKS_AT_APPLY;
+        }
+
+        /** VOLUME_IN_USE if the gateway holds the volume in another mode. */
+        public Optional<MetaTransition> refusal(MetaState state, ClusterImage image) {
+            return ExportChanges.refusalOfAnotherMode(state, image, order);
+        }
+
+        @Override
+        public MetaTransition apply(MetaState state, ClusterImage image) {
+            return refusal(state, image).orElseGet(() -> order.apply(state, image));
+        }
+
+        @Override
+        public String described() {
+            return order.described();
         }
     }
 

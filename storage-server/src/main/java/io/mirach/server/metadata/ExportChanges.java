@@ -71,6 +71,26 @@ final class ExportChanges {
         return moved(state, image, before, after.withoutExports(inConflict), command);
     }
 
+    static Optional<MetaTransition> refusalOfAnotherMode(
+            MetaState state, ClusterImage image, AccessCommand.SetExport command) {
+        Export export = command.export();
+        VolumeAccess access = image.accessTo(export.volume());
+        if (access.exportAt(export.gateway()).filter(e -> e.mode() == export.mode()).isPresent()) {
+            // A repetition: the gateway has this order already.
+            return Optional.empty();
+        }
+        return access.heldBy(export.gateway())
+                .filter(held -> held.mode() != export.mode())
+                .flatMap(
+                        held ->
+                                AttachmentChanges.inUse(
+                                        state,
+                                        image.volumes().get(export.volume()),
+                                        List.of(held),
+                                        command.force(),
+                                        command.expired()));
+    }
+
     private static Predicate<Export> conflicting(
             VolumeAccess access, Export export, boolean migrates) {
         return other ->

@@ -74,6 +74,9 @@ import io.mirach.model.ClusterImage;
     @JsonSubTypes.Type(value = AccessCommand.Revoke.class, name = "revoke"),
     @JsonSubTypes.Type(value = AccessCommand.EndMigration.class, name = "end-migration"),
     @JsonSubTypes.Type(value = AccessCommand.SetExport.class, name = "set-export"),
+    @JsonSubTypes.Type(
+            value = AccessCommand.SetExportKeepingMode.class,
+            name = "set-export-keeping-mode"),
     @JsonSubTypes.Type(value = AccessCommand.RemoveExport.class, name = "remove-export"),
     @JsonSubTypes.Type(value = NodeCommand.AddGateway.class, name = "add-gateway"),
     @JsonSubTypes.Type(value = NodeCommand.RemoveGateway.class, name = "remove-gateway"),

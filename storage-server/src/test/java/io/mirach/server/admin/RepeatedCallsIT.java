@@ -1,12 +1,15 @@
 package io.mirach.server.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.mirach.client.AttachedVolume;
 import io.mirach.client.MirachClient;
 import io.mirach.model.Attachment;
+import io.mirach.model.Gateway;
 import io.mirach.model.VolumeId;
+import io.mirach.protocol.cluster.GatewayRun;
 import io.mirach.protocol.cluster.MapScope;
 import io.mirach.server.InProcessCluster;
 import io.mirach.server.admin.http.IdempotencyKey;
@@ -338,5 +341,41 @@ class RepeatedCallsIT {
 
     private static void atEveryNode(int status, String line, String... headers) {
         cluster.httpAddresses().forEach(next -> call(status, line, headers));
+    }
+
+    @Test
+    void anOldAttachmentCountsOnceItsGatewayConfirmsAndYieldsToNoOtherModeOrCopy()
+            throws Exception {
+        create("held");
+        String export = "POST volumes/held/export?wait=%s {'gateway': 'gw2'%s}";
+        Gateway named = MetaFixtures.gateway("gw2");
+        MirachClient gateway = cluster.client("gw2");
+        gateway.runsAt("a", List::of);
+        gateway.registerGateway(named).join();
+        try {
+            call(200, export.formatted("false", ""));
+            AttachedVolume held = gateway.attach("held", Attachment.Mode.READ_WRITE).join();
+            call(409, export.formatted("false", ", 'mode': 'READ_ONLY'"));
+            call(204, "DELETE volumes/held/export");
+
+            call(504, export.formatted("100ms", ""));
+            CompletableFuture<HttpResponse<String>> served = send(export.formatted("60s", ""));
+            gateway.runsAt("a", () -> List.of(new GatewayRun.Served(held.epoch(), Long.MAX_VALUE)));
+            gateway.registerGateway(named).join();
+            assertThat(served.join().statusCode()).isEqualTo(200);
+
+            MirachClient copy = cluster.client("gw2");
+            copy.runsAt("b", List::of);
+            Stream.of(gateway, copy, gateway).forEach(each -> each.registerGateway(named).join());
+            assertThatThrownBy(() -> copy.attach("held", Attachment.Mode.READ_WRITE).join())
+                    .hasMessageContaining("another process");
+            assertThat(cluster.admin().status().reasons())
+                    .anyMatch(reason -> reason.code().equals("GATEWAY_TWICE"));
+            held.write(0, Unpooled.copyLong(1)).join();
+            call(200, export.formatted("false", ", 'mode': 'READ_ONLY', 'force': true"));
+            held.detach().join();
+        } finally {
+            call(204, "DELETE gateways/gw2?force=true");
+        }
     }
 }

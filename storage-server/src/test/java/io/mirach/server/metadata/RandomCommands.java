@@ -128,8 +128,10 @@ final class RandomCommands {
                                     List.of(),
                                     List.of(),
                                     NUMBERS[random.nextInt(NUMBERS.length)]));
-        } else if (type == MetaCommand.class) {
-            return next(kinds().get(random.nextInt(kinds().size())));
+        } else if (MetaCommand.class.isAssignableFrom(type)) {
+            List<JsonSubTypes.Type> fitting =
+                    kinds().stream().filter(kind -> type.isAssignableFrom(kind.value())).toList();
+            return next(fitting.get(random.nextInt(fitting.size())));
         } else if (type.isRecord()) {
             return record(type);
         }

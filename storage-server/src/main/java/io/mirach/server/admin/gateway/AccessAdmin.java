@@ -23,8 +23,11 @@ import io.mirach.server.cluster.ClusterService;
 import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.metadata.AccessCommand;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
@@ -32,6 +35,11 @@ import java.util.function.Predicate;
  * Blocks. Thread-safe.
  */
 public final class AccessAdmin {
+    // A gateway that runs gives a volume back within less.
+    private static final long GIVE_BACK_MS = 2_000;
+    private static final long LEADS_STILL_MS = 500;
+    private static final Duration FENCE_TIMEOUT = Duration.ofSeconds(55);
+
     private final MetaLeader leader;
     private final GatewayAdmin gatewayAdmin;
     private final ClusterService service;
@@ -52,7 +60,7 @@ public final class AccessAdmin {
     }
 
     /**
-     * @param patience for how long to wait until the attachment is live
+     * @param patience for how long to wait until the gateway serves the volume
      */
     public ExportView export(NamedVolume named, ExportRequest request, Duration patience)
             throws InterruptedException {
@@ -69,24 +77,85 @@ public final class AccessAdmin {
         }
         request.audience().ifPresent(audience -> requireReachable(audience, image, gateway));
         Export export = new Export(volume.id(), gateway, request.mode(), 0, request.audience());
-        leader.change(
-                new AccessCommand.SetExport(
-                        export,
-                        request.force(),
-                        migrationWindowMs(request),
-                        service.expired(volume.id())));
-        await(
-                patience,
-                "gateway " + gateway + " has not attached the volume",
-                now ->
-                        now.accessTo(volume.id())
-                                .heldBy(gateway)
-                                .filter(
-                                        held ->
-                                                held.state() == Attachment.State.LIVE
-                                                        && held.mode() == request.mode())
-                                .isPresent());
+        order(export, request.force(), migrationWindowMs(request));
+        if (!patience.isZero()) {
+            awaitServed(export, patience);
+        }
         return leader.reports(image).export(export);
+    }
+
+    private void order(Export export, boolean force, long migrationWindowMs) {
+        if (!force) {
+            leader.settled(now -> !mayBeLeaving(now, export), GIVE_BACK_MS);
+        }
+        var command =
+                new AccessCommand.SetExportKeepingMode(
+                        new AccessCommand.SetExport(
+                                export,
+                                force,
+                                migrationWindowMs,
+                                service.expired(export.volume())));
+        if (leader.level().inForce() >= command.level()) {
+            leader.change(command);
+        } else {
+            command.refusal(leader.state(), leader.image()).ifPresent(no -> no.reply().orThrow());
+            leader.change(command.order());
+        }
+    }
+
+    /** Whether the gateway holds the volume in another mode, and has no order for that. */
+    private static boolean mayBeLeaving(ClusterImage image, Export wanted) {
+        VolumeAccess access = image.accessTo(wanted.volume());
+        return access.exportAt(wanted.gateway()).isEmpty()
+                && access.heldBy(wanted.gateway())
+                        .filter(held -> held.mode() != wanted.mode())
+                        .isPresent();
+    }
+
+    /**
+     * An attachment from before the order proves nothing: the gateway may be about to give it back,
+     * or be dead. Then the gateway has to confirm the order.
+     */
+    private void awaitServed(Export export, Duration patience) {
+        long endNanos = System.nanoTime() + patience.toNanos();
+        String gateway = export.gateway();
+        String otherwise = "gateway " + gateway + " has not attached the volume";
+        VolumeAccess ordered = leader.wholeImage().accessTo(export.volume());
+        long order = ordered.exportAt(gateway).map(Export::order).orElse(Long.MAX_VALUE);
+        await(patience, otherwise, now -> live(now, export).isPresent());
+        Predicate<Attachment> follows =
+                held -> ordered.attachment(held.epoch()).isEmpty() || isConfirmed(held, order);
+        while (true) {
+            long leftMs = TimeUnit.NANOSECONDS.toMillis(endNanos - System.nanoTime());
+            CompletableFuture<Void> news =
+                    observations.gatewayRuns().nextOf(gateway, Math.min(leftMs, LEADS_STILL_MS));
+            if (live(leader.wholeImage(), export).filter(follows).isPresent()) {
+                return;
+            }
+            // Gateways tell only the leader.
+            if (leftMs <= 0 || !leader.isThisNode()) {
+                throw late(otherwise, patience.minusMillis(Math.max(0, leftMs)));
+            }
+            MetaLeader.join(news, MetaLeader.CHANGE_TIMEOUT_MS);
+        }
+    }
+
+    private static Optional<Attachment> live(ClusterImage image, Export export) {
+        return image.accessTo(export.volume())
+                .heldBy(export.gateway())
+                .filter(
+                        held ->
+                                held.state() == Attachment.State.LIVE
+                                        && held.mode() == export.mode());
+    }
+
+    /** Gateways of older releases confirm nothing, and are taken to follow. */
+    private boolean isConfirmed(Attachment held, long order) {
+        return observations.gatewayRuns().serving(held, order).isPresent()
+                || observations
+                        .ofGateway(held.gateway())
+                        .filter(told -> told.run().isEmpty())
+                        .isPresent();
     }
 
     private void requireReachable(Audience audience, ClusterImage image, String gateway) {
@@ -121,10 +190,13 @@ public final class AccessAdmin {
 
     private void await(Duration patience, String otherwise, Predicate<ClusterImage> done) {
         if (!patience.isZero() && !done.test(leader.settled(done, patience.toMillis()))) {
-            throw new MirachException(
-                            ErrorCode.TIMEOUT, otherwise + " within " + patience.toMillis() + " ms")
-                    .withRemedy("the order stands; repeat the request to wait longer");
+            throw late(otherwise, patience);
         }
+    }
+
+    private static MirachException late(String what, Duration waited) {
+        return new MirachException(ErrorCode.TIMEOUT, what + " within " + waited.toMillis() + " ms")
+                .withRemedy("the order stands; repeat the request to wait longer");
     }
 
     private static long migrationWindowMs(ExportRequest request) {
@@ -189,21 +261,27 @@ public final class AccessAdmin {
         ClusterImage image = leader.readyImage();
         Volume volume = named.in(image);
         VolumeAccess access = image.accessTo(volume.id());
-        List<String> holders =
-                access.held()
-                        .map(Attachment::gateway)
-                        .filter(
-                                g ->
-                                        request.gateway().isEmpty()
-                                                || g.equals(request.gateway().get()))
+        List<Attachment> meant =
+                access.attachments().stream()
+                        .filter(a -> request.gateway().map(a.gateway()::equals).orElse(true))
                         .toList();
-        if (holders.isEmpty()) {
+        if (meant.isEmpty()) {
             throw new MirachException(
                     ErrorCode.NOT_ATTACHED,
                     "volume "
                             + name
                             + " is not attached"
                             + request.gateway().map(g -> " at gateway " + g).orElse(""));
+        }
+        List<String> holders =
+                meant.stream().filter(Attachment::held).map(Attachment::gateway).toList();
+        if (holders.isEmpty()) {
+            // A repetition answers no sooner than the first request would have.
+            await(
+                    FENCE_TIMEOUT,
+                    "not all placement groups have fenced the attachment",
+                    now -> Collections.disjoint(meant, now.accessTo(volume.id()).attachments()));
+            return;
         }
         Attachment attachment = access.heldBy(only(name, holders)).orElseThrow();
         if (!request.force() && isHeard(image, attachment)) {

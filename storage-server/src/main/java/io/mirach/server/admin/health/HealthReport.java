@@ -257,6 +257,20 @@ final class HealthReport {
     }
 
     private void judgeGateway(GatewayView gateway) {
+        List<String> twins =
+                reports.twinsOf(gateway.name()).stream()
+                        .map(twin -> twin.host() + " (" + String.join(", ", twin.nbdUris()) + ")")
+                        .toList();
+        if (!twins.isEmpty()) {
+            reasons.add(
+                    Health.WARN,
+                    "GATEWAY_TWICE",
+                    "gateway "
+                            + gateway.name()
+                            + " runs more than once: on "
+                            + String.join(" and on ", twins),
+                    "stop the copy, and give it a name and an empty state-dir of its own");
+        }
         if (gateway.state() == GatewayView.State.DOWN && !gateway.volumes().isEmpty()) {
             reasons.add(
                     Health.WARN,

@@ -84,6 +84,11 @@ public final class ClusterReports {
         this.nowMs = nowMs;
     }
 
+    /** See {@link io.mirach.server.cluster.GatewayRuns#twins}. */
+    public List<Gateway> twinsOf(String gateway) {
+        return seen.gatewayRuns().twins(gateway);
+    }
+
     public List<NodeSummary> nodes() {
         Map<String, Integer> replicas = image.replicasByNode();
         return sorted(image.nodes().values(), Comparator.comparing(StorageNode::name)).stream()

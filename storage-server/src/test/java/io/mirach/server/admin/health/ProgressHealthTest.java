@@ -99,7 +99,8 @@ class ProgressHealthTest {
                             Optional.empty(),
                             ClusterLevel.TOLD,
                             OptionalInt.empty(),
-                            stalls));
+                            stalls,
+                            Optional.empty()));
         }
     }
 

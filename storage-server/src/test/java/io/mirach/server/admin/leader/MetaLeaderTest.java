@@ -1,0 +1,122 @@
+package io.mirach.server.admin.leader;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.mirach.admin.DetachRequest;
+import io.mirach.client.routing.ClusterRouting;
+import io.mirach.client.routing.RoutingConfig;
+import io.mirach.client.transport.EventLoops;
+import io.mirach.client.transport.NodeConnections;
+import io.mirach.client.transport.TransportConfig;
+import io.mirach.model.VolumeId;
+import io.mirach.model.trust.Caller;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import io.mirach.server.admin.gateway.AccessAdmin;
+import io.mirach.server.admin.http.IfMatch;
+import io.mirach.server.admin.volume.NamedVolume;
+import io.mirach.server.cluster.AttachmentTerms;
+import io.mirach.server.cluster.ClusterMap;
+import io.mirach.server.cluster.MetaGroup;
+import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.metadata.AccessCommand;
+import io.mirach.server.metadata.DirectMetaLog;
+import io.mirach.server.metadata.MetaFixtures;
+import io.mirach.server.metadata.MetaState;
+import io.mirach.server.metadata.VolumeCommand;
+import io.mirach.server.time.AgreedClocks;
+import java.time.Clock;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Requests at a leader whose placement groups answer only when the test says so. */
+class MetaLeaderTest {
+    private static final VolumeId VOLUME = new VolumeId(1);
+
+    private final EventLoops loops = EventLoops.start("test", 1);
+    private final NodeConnections connections =
+            new NodeConnections(loops, TransportConfig.DEFAULT, "test", Optional::empty);
+    private final DirectMetaLog log =
+            new DirectMetaLog(
+                    MetaFixtures.after(
+                            MetaFixtures.form(),
+                            MetaFixtures.create("vm1"),
+                            new VolumeCommand.VolumeOpened(VOLUME)),
+                    this::applied);
+    private final ClusterMap map = new ClusterMap(log.state().image().orElseThrow(), loops.next());
+    private final MetaGroup meta =
+            new MetaGroup(
+                    () -> Optional.of(log),
+                    new ClusterRouting(
+                            map::image, connections, loops.next(), RoutingConfig.DEFAULT));
+    private final NodeObservations observations = new NodeObservations(() -> 0, () -> 3);
+    private final AttachmentTerms terms =
+            new AttachmentTerms(AttachmentTerms.DEFAULT_TERM, () -> 0);
+    private final MetaLeader leader =
+            new MetaLeader(
+                            map,
+                            meta,
+                            observations,
+                            terms,
+                            null,
+                            AgreedClocks.following(Clock.systemUTC()),
+                            connections)
+                    .as(Caller.anyone(""), "POST");
+
+    private void applied(MetaState state) {
+        meta.reached(state);
+        map.publish(state.image().orElseThrow());
+    }
+
+    @AfterEach
+    void end() {
+        connections.close();
+        loops.close();
+    }
+
+    @Test
+    void afterAChangeNoAnswerSaysThatNothingHappened() {
+        MirachException deposed = MirachException.notLeader(Optional.empty());
+        assertThatThrownBy(() -> leader.change(MetaFixtures.create("vm1")))
+                .hasMessageContaining("already");
+        assertThat(leader.outcomeOf(deposed)).isSameAs(deposed);
+
+        leader.change(MetaFixtures.create("vm2"));
+        log.ready = CompletableFuture.failedFuture(deposed);
+
+        assertThat(leader.readyImage().volumeNamed("vm2")).isPresent();
+        assertThat(leader.outcomeOf(deposed).code()).isEqualTo(ErrorCode.UNKNOWN_OUTCOME);
+    }
+
+    @Test
+    void aRepeatedDetachWaitsForTheFence() throws Exception {
+        log.log(MetaFixtures.attach(1, "gw", "proof"));
+        log.log(new AccessCommand.Revoke(VOLUME, "gw", "by the first request"));
+        AccessAdmin admin = new AccessAdmin(leader, null, null, observations, terms);
+
+        CompletableFuture<Void> again =
+                CompletableFuture.runAsync(
+                        () ->
+                                admin.detach(
+                                        new NamedVolume("vm1", IfMatch.ANY),
+                                        new DetachRequest(true, Optional.empty())),
+                        MetaLeaderTest::runUntilItWaits);
+
+        assertThat(again).isNotDone();
+        log.log(MetaFixtures.admitted(1, 2));
+        again.get(30, TimeUnit.SECONDS);
+    }
+
+    /** Returns once the task waits, or is over. */
+    private static void runUntilItWaits(Runnable task) {
+        Thread thread = new Thread(task);
+        thread.start();
+        Awaitility.await()
+                .until(() -> !thread.isAlive() || thread.getState() == Thread.State.TIMED_WAITING);
+    }
+}
