@@ -45,8 +45,9 @@ public record NodeHeartbeat(
      * The process that sends this, and what it has found.
      *
      * @param id random, drawn at its start
+     * @param awaitsMap whether it serves nothing yet, since its map is from before its start
      */
-    public record Run(long id, List<Outvoted> outvoted) {
+    public record Run(long id, List<Outvoted> outvoted, boolean awaitsMap) {
         public Run {
             outvoted = List.copyOf(outvoted);
         }
@@ -58,6 +59,12 @@ public record NodeHeartbeat(
     public NodeHeartbeat with(Run own) {
         return new NodeHeartbeat(
                 node, dirs, replicas, backfills, levels, reports, Optional.of(own));
+    }
+
+    /** A group that was handed to it would stand still. One that elected it is left alone. */
+    boolean isTooEarlyToLead() {
+        return run.filter(Run::awaitsMap).isPresent()
+                && replicas.stream().noneMatch(r -> r.status().role() == ReplicaStatus.Role.LEADER);
     }
 
     public List<Outvoted> outvoted() {

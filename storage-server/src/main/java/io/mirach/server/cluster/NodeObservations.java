@@ -424,6 +424,10 @@ public final class NodeObservations {
                                                     dir.room() == Room.AMPLE)));
         }
         Set<UUID> unfit = new HashSet<>(slowDisks());
+        up.stream()
+                .flatMap(name -> of(name).stream())
+                .filter(NodeHeartbeat::isTooEarlyToLead)
+                .forEach(early -> early.node().dataDirs().forEach(dir -> unfit.add(dir.id())));
         cutOff.shunned(nanoTime.getAsLong())
                 .map(image.nodes()::get)
                 .ifPresent(node -> node.dataDirs().forEach(dir -> unfit.add(dir.id())));

@@ -162,7 +162,7 @@ final class Heartbeats {
     private NodeHeartbeat whole() {
         NodeHeartbeat whole =
                 new NodeHeartbeat(self, usage.latest(), groups.reports(), backfills.progress())
-                        .with(new NodeHeartbeat.Run(run, groups.outvoted()));
+                        .with(new NodeHeartbeat.Run(run, groups.outvoted(), groups.awaitsMap()));
         watch.replicas(whole.replicas(), map.get());
         return whole;
     }

@@ -19,7 +19,7 @@ import java.util.UUID;
  * @param held what the nodes that are heard say they hold
  * @param rooms by data dir, of the nodes that are heard
  * @param slow the data dirs that should not lead: their disks are much slower than the others', or
- *     a gateway cannot reach them
+ *     a gateway cannot reach them, or their node serves nothing yet
  * @param nowMs wall clock
  */
 public record ClusterSight(

@@ -81,6 +81,17 @@ class NodeObservationsTest {
     }
 
     @Test
+    void nodeThatStillAwaitsTheMapIsGivenNoLeaders() {
+        NodeHeartbeat beat =
+                new NodeHeartbeat(MetaFixtures.node(2), List.of(), List.of(), List.of());
+        seen.heard(beat.with(new NodeHeartbeat.Run(1, List.of(), true)));
+        assertThat(sight(0, 0).slow()).containsExactly(MetaFixtures.dir(2));
+
+        seen.heard(beat.with(new NodeHeartbeat.Run(1, List.of(), false)));
+        assertThat(sight(0, 0).slow()).isEmpty();
+    }
+
+    @Test
     void groupIsUnledSinceItsLeaderWasHeardLast() {
         pass(7);
         assertThat(seen.unledMs(GROUP)).isEqualTo(7);

@@ -41,6 +41,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -69,6 +70,8 @@ public final class MetaLeader {
     private final ProjectFilter filter;
     // Whether the request that this serves has logged a change.
     private volatile boolean changed;
+    // How many of its changes have no outcome yet.
+    private final AtomicInteger underWay = new AtomicInteger();
 
     public MetaLeader(
             ClusterMap map,
@@ -267,15 +270,17 @@ public final class MetaLeader {
 
     /** The same without waiting. */
     public CompletableFuture<MetaReply> order(MetaCommand command) {
-        return meta.order(caller, action, command, clock.millis())
-                .thenApply(
+        CompletableFuture<MetaReply> ordered = meta.order(caller, action, command, clock.millis());
+        underWay.incrementAndGet();
+        return ordered.thenApply(
                         reply -> {
                             // The instance without an action is shared, and outlives requests.
                             if (reply.code() == ErrorCode.OK && !action.isEmpty()) {
                                 changed = true;
                             }
                             return reply;
-                        });
+                        })
+                .whenComplete((reply, failure) -> underWay.decrementAndGet());
     }
 
     /** All or none; below level 4, one after the other. */
@@ -297,7 +302,7 @@ public final class MetaLeader {
                 handling == ErrorCode.Handling.RETRY
                         || handling == ErrorCode.Handling.REROUTE
                         || failure.code() == ErrorCode.UNREACHABLE;
-        return changed && invitesRepetition
+        return (underWay.get() > 0 || changed) && invitesRepetition
                 ? new MirachException(
                                 ErrorCode.UNKNOWN_OUTCOME,
                                 "the order was begun, and may be incomplete: "

@@ -56,7 +56,7 @@ class ProgressHealthTest {
     private Optional<Stalls> stalls = Optional.empty();
 
     private static NodeHeartbeat.Run run(long id, NodeHeartbeat.Outvoted... outvoted) {
-        return new NodeHeartbeat.Run(id, List.of(outvoted));
+        return new NodeHeartbeat.Run(id, List.of(outvoted), false);
     }
 
     private NodeHeartbeat heartbeat(int number) {

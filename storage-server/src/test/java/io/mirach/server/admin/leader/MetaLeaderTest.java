@@ -94,6 +94,15 @@ class MetaLeaderTest {
     }
 
     @Test
+    void aChangeMayYetBeMadeWhenItsNodeStopsWaiting() {
+        log.ready = new CompletableFuture<>();
+        MirachException stopping = new MirachException(ErrorCode.SHUTTING_DOWN, "stopping");
+
+        assertThat(leader.order(MetaFixtures.create("vm2"))).isNotDone();
+        assertThat(leader.outcomeOf(stopping).code()).isEqualTo(ErrorCode.UNKNOWN_OUTCOME);
+    }
+
+    @Test
     void aRepeatedDetachWaitsForTheFence() throws Exception {
         log.log(MetaFixtures.attach(1, "gw", "proof"));
         log.log(new AccessCommand.Revoke(VOLUME, "gw", "by the first request"));
