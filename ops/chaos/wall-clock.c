@@ -1,6 +1,6 @@
 /*
  * Preloaded into a node, sets its wall clock: the file that WALL_CLOCK_OFFSET names holds how many
- * seconds it differs from the true one, as a decimal number in 8 bytes. The monotonic clock stays right.
+ * seconds it differs from the true one, as a native integer of 8 bytes. The monotonic clock stays right.
  * libfaketime does the same for anybody, but takes a lock per call: a node stood still for 0.4 s at times.
  *
  *   cc -shared -fPIC -O1 -o wall-clock.so wall-clock.c -ldl
@@ -8,16 +8,14 @@
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <fcntl.h>
+#include <stdint.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/mman.h>
 #include <sys/time.h>
 #include <time.h>
 #include <unistd.h>
 
-#define BYTES 8
-
-static const char *offset_text;
+static const volatile int64_t *offset_seconds;
 static int (*real_clock_gettime)(clockid_t, struct timespec *);
 
 __attribute__((constructor)) static void map_offset(void) {
@@ -25,19 +23,14 @@ __attribute__((constructor)) static void map_offset(void) {
     int fd = file == NULL ? -1 : open(file, O_RDONLY | O_CLOEXEC);
     real_clock_gettime = (int (*)(clockid_t, struct timespec *))dlsym(RTLD_NEXT, "clock_gettime");
     if (fd >= 0) {
-        void *mapped = mmap(NULL, BYTES, PROT_READ, MAP_SHARED, fd, 0);
-        offset_text = mapped == MAP_FAILED ? NULL : mapped;
+        void *mapped = mmap(NULL, sizeof(int64_t), PROT_READ, MAP_SHARED, fd, 0);
+        offset_seconds = mapped == MAP_FAILED ? NULL : mapped;
         close(fd);
     }
 }
 
-static long offset(void) {
-    char text[BYTES + 1] = {0};
-    if (offset_text == NULL) {
-        return 0;
-    }
-    memcpy(text, offset_text, BYTES);
-    return atol(text);
+static int64_t offset(void) {
+    return offset_seconds == NULL ? 0 : *offset_seconds;
 }
 
 int clock_gettime(clockid_t clock, struct timespec *time) {

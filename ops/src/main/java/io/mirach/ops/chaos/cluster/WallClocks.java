@@ -3,9 +3,9 @@ package io.mirach.ops.chaos.cluster;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
 
@@ -15,7 +15,6 @@ import java.util.Optional;
  * time. Needs a C compiler. Stateless but for files.
  */
 final class WallClocks {
-    private static final int OFFSET_BYTES = 8;
 
     private final Optional<Path> library;
     private final String whyNot;
@@ -55,10 +54,10 @@ final class WallClocks {
 
     /** Has the clock differ by so much from the true one, at once. */
     void set(Path file, int offsetSeconds) {
-        byte[] text = Integer.toString(offsetSeconds).getBytes(StandardCharsets.US_ASCII);
+        ByteBuffer number = ByteBuffer.allocate(Long.BYTES).order(ByteOrder.nativeOrder());
         // In place: the process has it mapped.
         try (RandomAccessFile to = new RandomAccessFile(file.toFile(), "rw")) {
-            to.write(Arrays.copyOf(text, OFFSET_BYTES));
+            to.write(number.putLong(offsetSeconds).array());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

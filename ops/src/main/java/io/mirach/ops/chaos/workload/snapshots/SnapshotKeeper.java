@@ -10,6 +10,7 @@ import io.mirach.ops.chaos.cluster.Gateway;
 import io.mirach.ops.chaos.history.History;
 import io.mirach.ops.chaos.history.PromiseBrokenException;
 import io.mirach.ops.chaos.workload.Administrator;
+import io.mirach.ops.chaos.workload.DatedVolumes;
 import io.mirach.ops.chaos.workload.NbdDisk;
 import io.mirach.ops.chaos.workload.RestartingProgram;
 import io.mirach.protocol.MirachException;
@@ -293,7 +294,13 @@ final class SnapshotKeeper extends RestartingProgram {
         // Once more: what was merged is what it reads now.
         readHead(last);
         long bytes = (long) last.image().orElseThrow().writtenBlocks() * Block.BYTES;
-        if (space.volumes().stream().anyMatch(volume -> volume.totalBytes() != bytes)) {
+        if (space.volumes().stream()
+                .anyMatch(
+                        volume ->
+                                volume.totalBytes()
+                                        != (DatedVolumes.NAMES.contains(volume.name())
+                                                ? 0
+                                                : bytes))) {
             throw new PromiseBrokenException(
                     "the volume holds " + bytes + " bytes, and stored are " + space);
         }
