@@ -106,6 +106,13 @@ public final class Authenticator {
     }
 
     /** Fails with UNAUTHENTICATED or FORBIDDEN unless the caller has the permission. */
+    public void require(Caller caller, Permission permission) {
+        if (!caller.may(permission)) {
+            throw explain(caller, permission);
+        }
+    }
+
+    /** The same, and a refusal is noted for the audit log. */
     public void require(Caller caller, Permission permission, String action) {
         if (!caller.may(permission)) {
             throw refusal(caller, permission, action);

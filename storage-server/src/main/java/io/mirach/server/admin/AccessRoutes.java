@@ -28,8 +28,8 @@ final class AccessRoutes {
 
     private AccessRoutes() {}
 
-    static void add(ApiRoutes routes, ClusterFormation formation, ApiCallers callers) {
-        joining(routes, formation, callers);
+    static void add(ApiRoutes routes, ClusterFormation formation) {
+        joining(routes, formation);
         routes.postAtLeader(
                 Routes.CLUSTER_SECURE,
                 Permission.AT_THE_NODE,
@@ -100,7 +100,7 @@ final class AccessRoutes {
     }
 
     /** Until a new cluster is formed, its first node answers what the meta leader does later. */
-    private static void joining(ApiRoutes routes, ClusterFormation formation, ApiCallers callers) {
+    private static void joining(ApiRoutes routes, ClusterFormation formation) {
         routes.here(
                 HandlerType.POST,
                 Routes.CLUSTER_FOUND,
@@ -127,17 +127,10 @@ final class AccessRoutes {
                                 "the body needs a length, of at most " + MAX_JOIN_BYTES + " bytes");
                     }
                     JoinRequest join = body(request, JoinRequest.class);
-                    try {
-                        routes.hereOrOnLeader(
-                                request,
-                                formation.redeem(join),
-                                (admin, same) -> admin.grantAdmin().redeem(join));
-                    } catch (MirachException e) {
-                        if (e.code() == ErrorCode.UNAUTHENTICATED) {
-                            callers.refused(request, e.code());
-                        }
-                        throw e;
-                    }
+                    routes.hereOrOnLeader(
+                            request,
+                            formation.redeem(join),
+                            (admin, same) -> admin.grantAdmin().redeem(join));
                 });
         routes.here(
                 HandlerType.POST,

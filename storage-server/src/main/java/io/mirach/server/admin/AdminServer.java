@@ -153,7 +153,7 @@ public final class AdminServer implements AutoCloseable {
                                 Exchange.filter(places), "/*", EnumSet.of(DispatcherType.REQUEST)));
         ApiRoutes routes = new ApiRoutes(config, node, membership, callers);
         add(routes);
-        ErrorAnswers.install(config, routes.table());
+        ErrorAnswers.install(config, routes.table(), callers);
     }
 
     private void refuseWebPages(Context request) {
@@ -203,7 +203,7 @@ public final class AdminServer implements AutoCloseable {
         ClusterRoutes.add(routes);
         VolumeRoutes.add(routes);
         SnapshotRoutes.add(routes);
-        AccessRoutes.add(routes, formation, callers);
+        AccessRoutes.add(routes, formation);
     }
 
     private ClusterView cluster() {

@@ -3,6 +3,8 @@ package io.mirach.server.metadata;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.util.Objects;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
 
 /**
  * What a change of the cluster map ends with: the same on every replica.
@@ -31,10 +33,33 @@ public record MetaReply(ErrorCode code, String detail, String remedy, long mapVe
 
     /** This reply if it is a success; throws what it refuses with otherwise. */
     public MetaReply orThrow() {
+        return orThrow((why, text) -> new MirachException(why, text, new RefusedByState()));
+    }
+
+    /** The same for a reply that comes from no entry. */
+    public MetaReply orThrowUnlogged() {
+        return orThrow(MirachException::new);
+    }
+
+    private MetaReply orThrow(BiFunction<ErrorCode, String, MirachException> failure) {
         if (code != ErrorCode.OK) {
-            MirachException refusal = new MirachException(code, detail);
+            MirachException refusal = failure.apply(code, detail);
             throw remedy.isEmpty() ? refusal : refusal.withRemedy(remedy);
         }
         return this;
+    }
+
+    /** Whether a failure stems from {@link #orThrow}: then its entry has made the audit record. */
+    public static boolean isLogged(Throwable failure) {
+        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+                .anyMatch(RefusedByState.class::isInstance);
+    }
+
+    private static final class RefusedByState extends Exception {
+        private static final long serialVersionUID = 1;
+
+        RefusedByState() {
+            super("refused where it was applied", null, false, false);
+        }
     }
 }

@@ -156,7 +156,7 @@ public final class TrustService {
                         signer);
     }
 
-    private static PublicKey keyOf(Caller caller, Certify request) {
+    private PublicKey keyOf(Caller caller, Certify request) {
         try {
             PublicKey key = Pem.publicKey(request.publicKey());
             if (Sha256.ofKey(key).equals(caller.digest())) {
@@ -165,6 +165,7 @@ public final class TrustService {
         } catch (IllegalArgumentException e) {
             throw new MirachException(ErrorCode.INVALID_ARGUMENT, e.getMessage(), e);
         }
+        authenticator.refused(caller, Opcode.CERTIFY.name(), ErrorCode.FORBIDDEN);
         throw new MirachException(
                 ErrorCode.FORBIDDEN, "a certificate is for the key of the connection");
     }

@@ -22,6 +22,7 @@ import io.mirach.cli.MirachCli;
 import io.mirach.client.AttachedVolume;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.model.Attachment;
+import io.mirach.model.trust.AuditEvent;
 import io.mirach.model.trust.AuditRecord;
 import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Role;
@@ -92,6 +93,7 @@ class KeysIT {
             aRevokedNodeJoinsAgainWithANewKey();
             aNodeJoinsWhileAnotherIsAway();
             theAuditLogIsOneChainAndSyslogCatchesUp(syslogPort);
+            eachRefusalHasOneRecord();
             loginsAndClientFoldersFollowTheOperatorsCas();
             assertThat(read(volume, 0)).isEqualTo(1);
             assertThat(cluster.nodes.failures).isEmpty();
@@ -396,6 +398,40 @@ class KeysIT {
                 }
             }
         }
+    }
+
+    private void eachRefusalHasOneRecord() {
+        AdminClient olga =
+                cluster.as(cluster.user(Role.OPERATOR, "olga"))
+                        .at(
+                                cluster.admin()
+                                        .endpoints()
+                                        .get(
+                                                cluster.nodes.indexOf(
+                                                        cluster.admin()
+                                                                .status()
+                                                                .metaLeader()
+                                                                .orElseThrow())));
+        // At apply, at the door, and between the two.
+        List<String> outcomes =
+                Stream.of(
+                                codeOf(
+                                        () ->
+                                                olga.createVolume(
+                                                        new CreateVolumeRequest("vm", 2 << 20, 0))),
+                                codeOf(() -> olga.deleteVolume("vm", true)),
+                                codeOf(() -> olga.trashVolume("missing", false)))
+                        .map(ErrorCode::name)
+                        .toList();
+        await().atMost(SOON)
+                .untilAsserted(
+                        () ->
+                                assertThat(cluster.atSocket(0).audit().flatMap(List::stream))
+                                        .map(AuditRecord::event)
+                                        .filteredOn(event -> event.actor().equals("olga"))
+                                        .noneMatch(event -> event.detail().contains("refusals"))
+                                        .map(AuditEvent::outcome)
+                                        .isEqualTo(outcomes));
     }
 
     private int mirach(String... words) {

@@ -2,6 +2,7 @@ package io.mirach.server.admin.http;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.javalin.http.Context;
+import io.mirach.admin.ErrorView;
 import io.mirach.admin.Routes;
 import io.mirach.model.trust.Caller;
 import io.mirach.model.trust.Permission;
@@ -11,6 +12,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Shares;
+import io.mirach.server.metadata.MetaReply;
 import io.mirach.tls.Authenticator;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.Token;
@@ -18,10 +20,12 @@ import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.Base64;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.eclipse.jetty.http.HttpStatus;
 
 /**
  * Says who sent a request to the HTTP API, and refuses those who lack a permission. Thread-safe.
@@ -118,8 +122,6 @@ public final class ApiCallers {
                         .map(found -> found.group(1));
         if (bearer.isPresent() && authenticator.keyring().trust().isPresent()) {
             if (!request.req().isSecure() && !ApiConnectors.isFromLoopback(request)) {
-                authenticator.refused(
-                        Caller.stranger(address), action(request), ErrorCode.UNAUTHENTICATED);
                 throw new MirachException(ErrorCode.UNAUTHENTICATED, "a token counts only over TLS")
                         .withRemedy("revoke it, since others may have read it; then use https://");
             }
@@ -187,10 +189,31 @@ public final class ApiCallers {
     }
 
     public void require(Context request, Permission permission) {
-        authenticator.require(of(request), permission, action(request));
+        authenticator.require(of(request), permission);
     }
 
-    public void refused(Context request, ErrorCode code) {
-        authenticator.refused(of(request), action(request), code);
+    /** Gives the audit log a request that this node has refused, wherever that happened. */
+    void failed(Context request, MirachException failure) {
+        Caller known = request.attribute(ATTRIBUTE);
+        Caller caller =
+                known != null
+                        ? known
+                        : Caller.stranger(Objects.toString(request.req().getRemoteAddr(), ""));
+        ErrorCode code = failure.code();
+        // Of reads, only those count that lack a right. To a tenant, another's volume is not there.
+        boolean refused =
+                switch (code) {
+                    case UNAUTHENTICATED, FORBIDDEN -> true;
+                    case NO_SUCH_VOLUME, NO_SUCH_PROJECT ->
+                            caller.role().isTenant() || !HttpMessages.isRead(request);
+                    default ->
+                            !HttpMessages.isRead(request)
+                                    && (code == ErrorCode.NO_SPACE
+                                            || HttpStatus.isClientError(
+                                                    ErrorView.httpStatusOf(code)));
+                };
+        if (refused && !MetaReply.isLogged(failure)) {
+            authenticator.refused(caller, action(request), code);
+        }
     }
 }

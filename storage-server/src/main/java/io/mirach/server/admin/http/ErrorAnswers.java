@@ -29,10 +29,10 @@ public final class ErrorAnswers {
 
     private ErrorAnswers() {}
 
-    public static void install(JavalinConfig config, List<Route> table) {
+    public static void install(JavalinConfig config, List<Route> table, ApiCallers callers) {
         config.routes.exception(
                 HttpResponseException.class, (e, request) -> unrouted(e, request, table));
-        config.routes.exception(Exception.class, ErrorAnswers::failed);
+        config.routes.exception(Exception.class, (e, request) -> failed(e, request, callers));
         config.jetty.modifyServer(server -> server.setErrorHandler(new Unparsed()));
     }
 
@@ -65,10 +65,11 @@ public final class ErrorAnswers {
         return String.join(", ", methods);
     }
 
-    private static void failed(Exception e, Context request) {
+    private static void failed(Exception e, Context request, ApiCallers callers) {
         MirachException failure;
         if (e instanceof MirachException known) {
             failure = known;
+            callers.failed(request, known);
         } else if (e instanceof InterruptedException) {
             failure = new MirachException(ErrorCode.SHUTTING_DOWN, "this node is stopping");
         } else {

@@ -89,7 +89,8 @@ public final class Creations {
             Optional<Receipt> receipt = leader.receipt(key.key());
             if (receipt.isPresent()) {
                 return new Made(
-                        receipt.get().answer(key.request()).orThrow().id(), Optional.of(key.key()));
+                        receipt.get().answer(key.request()).orThrowUnlogged().id(),
+                        Optional.of(key.key()));
             }
             Optional<Receipt.Kind> noted = Optional.of(kind).filter(any -> abortFreesKey());
             long id =

@@ -74,7 +74,10 @@ class WaitingTest {
                                         Exchange.current().admit(request, ROUTE);
                                         handler.handle(request);
                                     });
-                            ErrorAnswers.install(config, List.of(ROUTE));
+                            ErrorAnswers.install(
+                                    config,
+                                    List.of(ROUTE),
+                                    new ApiCallers(Authenticator.open(), "node", places));
                         })
                 .start("127.0.0.1", 0);
     }
