@@ -117,6 +117,7 @@ final class AuthorityCommands {
             AuthorityView before = new AccessClient(client).authority();
             AuthorityView next = new AccessClient(client).rotate(body());
             out.println("the CA is " + next.subject() + " now");
+            out.println("sha256 " + next.sha256());
             next.warnings().forEach(warning -> out.println("warning: " + warning));
             ClusterChoice choice = api.choice();
             if (choice.usesLogin()) {

@@ -60,8 +60,6 @@ public final class Certificates {
     private static final Duration LIFE = Duration.ofDays(90);
     // Nothing renews it by itself.
     private static final Duration CLIENT_LIFE = Duration.ofDays(730);
-    // A link is shown for LIFE. It lasts longer, since NBD clients keep it: see trustedByClient.
-    private static final Duration LINK_SPARE = LIFE.plus(CLIENT_LIFE);
     // Newer Javas accept eight certificates from a client, and one is the machine's own.
     private static final int MAX_LINKS = 7;
     // Clocks differ.
@@ -86,16 +84,26 @@ public final class Certificates {
                 name(
                         "Mirach CA " + Trust.idOf(Sha256.ofKey(key.getPublic())),
                         clusterId.toString());
+        return newAuthority(name, key, before, now);
+    }
+
+    /**
+     * As {@link #newAuthority}. While an older CA vouches for {@code old}, the new one keeps its
+     * name: see {@link #namesakes}. Needs level 4, since older releases renew a certificate only
+     * for a CA of another name.
+     */
+    public static Authority nextAuthority(UUID clusterId, Authority old, Instant now) {
+        return isImported(old) || shown(old, now).isEmpty()
+                ? newAuthority(clusterId, Optional.of(old), now)
+                : newAuthority(Signer.of(old).name(), Pem.newKey(), Optional.of(old), now);
+    }
+
+    private static Authority newAuthority(
+            X500Name name, KeyPair key, Optional<Authority> before, Instant now) {
         List<X509Certificate> chain = new ArrayList<>();
         before.ifPresent(
                 old -> {
-                    chain.add(
-                            authority(
-                                    name,
-                                    key.getPublic(),
-                                    Signer.of(old),
-                                    now,
-                                    LIFE.plus(LINK_SPARE)));
+                    chain.add(authority(name, key.getPublic(), Signer.of(old), now, LIFE));
                     shown(old, now).stream().limit(MAX_LINKS - 1).forEach(chain::add);
                 });
         Signer itself = new Signer(name, key.getPublic(), key.getPrivate());
@@ -114,17 +122,27 @@ public final class Certificates {
     /** What follows a certificate that is issued now. */
     private static List<X509Certificate> shown(Authority authority, Instant now) {
         return Pem.certificates(authority.chain()).stream()
-                .takeWhile(link -> shownUntil(link).isAfter(now))
+                .takeWhile(link -> link.getNotAfter().toInstant().isAfter(now))
                 .toList();
     }
 
-    private static Instant shownUntil(X509Certificate link) {
-        Instant end = link.getNotAfter().toInstant();
-        Instant early = end.minus(LINK_SPARE);
-        // Links of older releases have no time to spare.
-        return Pem.isOwnAuthority(link) && early.isAfter(link.getNotBefore().toInstant())
-                ? early
-                : end;
+    /**
+     * The links that have the name of the cluster's own CA. GnuTLS, which NBD clients use, looks
+     * for a trusted CA only under the two names in a chain's last certificate. So a gateway shows
+     * no more than these.
+     */
+    private static List<X509Certificate> namesakes(Authority authority, Instant now) {
+        X509Certificate issuing = Pem.certificates(authority.certificates()).get(0);
+        return shown(authority, now).stream()
+                .takeWhile(
+                        link ->
+                                link.getSubjectX500Principal()
+                                        .equals(issuing.getSubjectX500Principal()))
+                .toList();
+    }
+
+    private static boolean isImported(Authority authority) {
+        return authority.chain().equals(authority.certificates());
     }
 
     /** The next CA with one more step of the {@link Lineage}. Needs level 4. */
@@ -154,7 +172,7 @@ public final class Certificates {
         }
         String others =
                 next.lineage().isPresent() ? "curl, Prometheus and NBD clients" : "programs";
-        if (next.chain().equals(next.certificates())) {
+        if (isImported(next)) {
             String root = others + " need your root at once";
             return next.lineage().isPresent()
                     ? List.of(root)
@@ -174,6 +192,11 @@ public final class Certificates {
                                                 + " allows no further CA below it: "
                                                 + others
                                                 + " that rely on it need the new CA at once"));
+        int named = namesakes(next, now).size();
+        if (named < links.size() && Pem.isOwnAuthority(links.get(named))) {
+            warnings.add(
+                    "NBD clients that have missed an earlier rotation need the new CA at once");
+        }
         if (shown(old, now).size() >= MAX_LINKS) {
             warnings.add(
                     "a handshake carries "
@@ -183,26 +206,6 @@ public final class Certificates {
                             + " that know an older one need the new CA at once");
         }
         return warnings;
-    }
-
-    /**
-     * What an NBD client is to trust, in PEM: the CA, and the link that has the CA's key. GnuTLS
-     * ends a chain only at a certificate that it has byte for byte; else it asks for the oldest CA.
-     * QEMU refuses a file in which any certificate has expired.
-     */
-    public static String trustedByClient(Authority authority, Instant now) {
-        List<X509Certificate> own = Pem.certificates(authority.certificates());
-        return authority.certificates()
-                + Pem.of(
-                        Pem.certificates(authority.chain()).stream()
-                                .limit(1)
-                                .filter(link -> !own.contains(link))
-                                .filter(
-                                        link ->
-                                                link.getNotAfter()
-                                                        .toInstant()
-                                                        .isAfter(now.plus(CLIENT_LIFE)))
-                                .toList());
     }
 
     /** An issuing CA of the operator's. Fails with INVALID_ARGUMENT if it could not issue. */
@@ -343,7 +346,9 @@ public final class Certificates {
                                                 false,
                                                 new GeneralNames(
                                                         names.toArray(GeneralName[]::new))));
-        return Pem.of(issued) + Pem.of(shown(authority, now));
+        boolean forGnuTls = grant.role() == Role.GATEWAY && !isImported(authority);
+        return Pem.of(issued)
+                + Pem.of(forGnuTls ? namesakes(authority, now) : shown(authority, now));
     }
 
     /** Carries a node's key in handshakes until a CA has signed for it. In PEM. */

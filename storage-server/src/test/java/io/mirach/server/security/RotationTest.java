@@ -3,6 +3,7 @@ package io.mirach.server.security;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.trust.Grant;
+import io.mirach.model.trust.Role;
 import io.mirach.server.metadata.Authority;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.Keyring;
@@ -12,11 +13,13 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyPairGenerator;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import org.junit.jupiter.api.Test;
@@ -32,7 +35,7 @@ class RotationTest {
     private final Authority first = Certificates.newAuthority(CLUSTER, Optional.empty(), now);
 
     private static Authority after(Authority old, Instant when) {
-        return Certificates.newAuthority(CLUSTER, Optional.of(old), when);
+        return Certificates.nextAuthority(CLUSTER, old, when);
     }
 
     /**
@@ -127,15 +130,27 @@ class RotationTest {
     }
 
     @Test
-    void anNbdClientGetsTheLinkThatItIsShownUnlessThatWouldExpireFirst() {
-        Authority third = after(after(first, now), now);
-        assertThat(
-                        Pem.certificates(
-                                Certificates.trustedByClient(
-                                        third, now.plus(Duration.ofDays(150)))))
-                .hasSize(2)
-                .endsWith(Pem.certificates(third.chain()).get(0));
-        assertThat(Certificates.trustedByClient(third, now.plus(Duration.ofDays(181))))
-                .isEqualTo(third.certificates());
+    void theLastCertificateOfAGatewayNamesEveryCaThatGnuTlsMayKnow() throws Exception {
+        for (Authority oldest : List.of(first, OperatorsCa.root().issuing())) {
+            List<Authority> all = Stream.iterate(oldest, old -> after(old, now)).limit(4).toList();
+            Grant gateway = new Grant(Role.GATEWAY, "hv", List.of(), List.of(), 0);
+            List<X509Certificate> chain =
+                    Pem.certificates(
+                            Certificates.issue(
+                                    all.get(3),
+                                    CLUSTER,
+                                    gateway,
+                                    Pem.newKey().getPublic(),
+                                    List.of(),
+                                    now));
+            X509Certificate last = chain.get(chain.size() - 1);
+            assertThat(all)
+                    .map(
+                            each ->
+                                    Pem.certificates(each.certificates())
+                                            .get(0)
+                                            .getSubjectX500Principal())
+                    .containsOnly(last.getSubjectX500Principal(), last.getIssuerX500Principal());
+        }
     }
 }

@@ -143,8 +143,7 @@ public final class GrantAdmin {
                         clock.instant());
         leader.change(TrustService.certified(security, digest, chain));
         return new ClientView(
-                Pem.of(Pem.certificates(chain).get(0)),
-                Certificates.trustedByClient(security.authority(), clock.instant()));
+                Pem.of(Pem.certificates(chain).get(0)), security.authority().certificates());
     }
 
     public JoinView redeem(JoinRequest request) {
@@ -286,14 +285,18 @@ public final class GrantAdmin {
         Authority old = security.authority();
         UUID clusterId = security.trust().clusterId();
         Instant now = clock.instant();
-        Authority next =
-                request.certificates().isPresent()
-                        ? Certificates.imported(
-                                request.certificates().get(),
-                                request.privateKey().orElseThrow(),
-                                now)
-                        : Certificates.newAuthority(clusterId, Optional.of(old), now);
-        if (leader.level().inForce() >= ClusterLevel.CHECKS_AT_APPLY) {
+        boolean atLevel = leader.level().inForce() >= ClusterLevel.CHECKS_AT_APPLY;
+        Authority next;
+        if (request.certificates().isPresent()) {
+            next =
+                    Certificates.imported(
+                            request.certificates().get(), request.privateKey().orElseThrow(), now);
+        } else if (atLevel) {
+            next = Certificates.nextAuthority(clusterId, old, now);
+        } else {
+            next = Certificates.newAuthority(clusterId, Optional.of(old), now);
+        }
+        if (atLevel) {
             next = Certificates.succeeding(clusterId, old, next);
         }
         leader.changeTrust(new TrustCommand.Rotate(next));
