@@ -4,8 +4,14 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Volumes that share a quota. */
-public record Project(String name, Quota quota) {
+/**
+ * Volumes that share a quota.
+ *
+ * @param id distinguishes it from earlier projects of its name; empty for the default project, and
+ *     if it was made below level 4
+ */
+public record Project(
+        String name, Quota quota, @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Long> id) {
     /**
      * What a project may have at most; {@link #UNLIMITED} or empty where there is no limit.
      *
@@ -121,6 +127,11 @@ public record Project(String name, Quota quota) {
     public Project {
         VolumeName.check(name);
         quota = quota == null ? Quota.NONE : quota;
+    }
+
+    /** Without an id. */
+    public Project(String name, Quota quota) {
+        this(name, quota, Optional.empty());
     }
 
     /** What the project of that name has. */

@@ -16,17 +16,21 @@ import java.util.Optional;
 final class ProjectChanges {
     private ProjectChanges() {}
 
+    /** Only a new project gets the defaults and the id. */
     static MetaTransition set(
             MetaState state,
             ClusterImage image,
             VolumeCommand.SetProject command,
-            Project.Quota defaults) {
+            Project.Quota defaults,
+            Optional<Long> id) {
         try {
-            Project.Quota before =
+            Project before =
                     image.hasProject(command.name())
-                            ? image.project(command.name()).quota()
-                            : defaults;
-            Project after = new Project(command.name(), command.change().applyTo(before));
+                            ? image.project(command.name())
+                            : new Project(command.name(), defaults, id);
+            Project after =
+                    new Project(
+                            command.name(), command.change().applyTo(before.quota()), before.id());
             return after.equals(image.projects().get(command.name()))
                     ? MetaTransition.unchanged(state)
                     : MetaTransition.to(state, ImageEdit.put(image, after));

@@ -13,6 +13,7 @@ import io.mirach.protocol.MirachException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Judges a {@link CheckedOrder} by the state that it is applied to. A credential's role never
@@ -36,6 +37,7 @@ public final class Rights {
                 requireProjects(
                         security.invitation(use.secretDigest(), use.digest(), use.nowMs()).grant(),
                         image);
+                requireOwnId(security, use.digest());
                 done = change.apply(state, image);
             } else {
                 done = ordered(asOfNow(sender, security.trust()), change, state, image);
@@ -159,6 +161,23 @@ public final class Rights {
                                     + " has access to project "
                                     + project)
                     .withRemedy("mirach access revoke " + grant.role().kind() + " " + grant.name());
+        }
+    }
+
+    /**
+     * Fails with CONFLICT if another key, token or code has the id of this digest. Attachments and
+     * revocations go by ids, and the user of a code chooses the digest.
+     */
+    public static void requireOwnId(Security security, String digest) {
+        String id = Trust.idOf(digest);
+        if (!security.trust().grants().containsKey(digest)
+                && Stream.concat(
+                                security.trust().grants().keySet().stream(),
+                                security.invitations().keySet().stream())
+                        .anyMatch(other -> Trust.idOf(other).equals(id))) {
+            throw new MirachException(
+                            ErrorCode.CONFLICT, "another key, token or code has the id " + id)
+                    .withRemedy("use the code with a new key or token");
         }
     }
 

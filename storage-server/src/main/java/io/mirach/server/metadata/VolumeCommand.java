@@ -91,12 +91,12 @@ public sealed interface VolumeCommand extends MetaCommand {
 
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
-            return ProjectChanges.set(state, image, this, Project.Quota.NONE);
+            return ProjectChanges.set(state, image, this, Project.Quota.NONE, Optional.empty());
         }
     }
 
     /**
-     * The same with defaults.
+     * The same with defaults, and with an id for a new project.
      *
      * @param defaults what the change starts from if the project is new
      */
@@ -109,7 +109,12 @@ public sealed interface VolumeCommand extends MetaCommand {
 
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
-            return ProjectChanges.set(state, image, new SetProject(name, change), defaults);
+            return ProjectChanges.set(
+                    state,
+                    image,
+                    new SetProject(name, change),
+                    defaults,
+                    Optional.of(image.version()));
         }
     }
 

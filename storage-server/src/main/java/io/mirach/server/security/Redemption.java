@@ -9,6 +9,7 @@ import io.mirach.model.trust.Sha256;
 import io.mirach.model.trust.Trust;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.server.metadata.Rights;
 import io.mirach.server.metadata.Security;
 import io.mirach.server.metadata.TrustCommand;
 import io.mirach.tls.Pem;
@@ -58,6 +59,7 @@ public final class Redemption {
                                     + security.trust().clusterId())
                     .withRemedy("give the node empty data dirs");
         }
+        Rights.requireOwnId(security, digest);
         return Caller.of(digest, grant, address);
     }
 

@@ -12,15 +12,19 @@ import static io.mirach.server.metadata.Tenancy.redeem;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
+import io.mirach.model.Project;
 import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
 import io.mirach.model.trust.Caller;
 import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Sha256;
+import io.mirach.model.trust.Trust;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -181,6 +185,21 @@ class RightsTest {
     }
 
     @Test
+    void aTokenWithTheIdOfAnotherIsRefusedAndEndsNoAttachment() {
+        Caller holder = join("token", grant(Role.PROJECT_USER, "rita", "red"));
+        cluster.order(holder, attach(VM, holder)).orThrow();
+        Grant grant = grant(Role.PROJECT_USER, "ben", "blue");
+        String id = Trust.idOf(holder.digest());
+        Caller second = Caller.of(id + "f".repeat(64 - id.length()), grant, "");
+        asRoot(invite("code", grant));
+
+        MetaReply reply = cluster.order(second, redeem("code", second));
+
+        assertThat(access().held()).hasSize(1);
+        assertThat(reply.code()).isEqualTo(ErrorCode.CONFLICT);
+    }
+
+    @Test
     void aRefusalNamesNoCloneOfAnotherProject() {
         Caller tenant = join("token", grant(Role.PROJECT_USER, "rita", "red"));
         long snapshot = cluster.order(tenant, new SnapshotCommand.CreateSnapshot(VM, "s", 1)).id();
@@ -215,6 +234,22 @@ class RightsTest {
                         .as("%s", command)
                         .isEmpty();
             }
+        }
+    }
+
+    @Test
+    void onlyAProjectThatIsMadeAtLevelFourHasAnId() throws Exception {
+        Project.QuotaChange change =
+                new Project.QuotaChange(Optional.empty(), Optional.of(1L), Optional.empty());
+        for (String name : List.of("red", "default", "green")) {
+            asRoot(new VolumeCommand.SetProjectLimits(name, change, change.defaults()));
+        }
+        cluster.restart();
+
+        assertThat(cluster.image().project("green").id()).isPresent();
+        for (String name : List.of("red", "default")) {
+            assertThat(Json.mapper().writeValueAsString(cluster.image().project(name)))
+                    .doesNotContain("\"id\"");
         }
     }
 

@@ -37,6 +37,7 @@ import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Role;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.HttpEndpoint;
+import io.mirach.protocol.Json;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.GetMap;
 import io.mirach.protocol.cluster.MapScope;
@@ -48,6 +49,7 @@ import io.mirach.protocol.data.WriteIdentity;
 import io.mirach.protocol.data.ZeroRequest;
 import io.mirach.protocol.data.ZeroRequestCodec;
 import io.mirach.server.NodeCaller;
+import io.mirach.server.admin.http.IdempotencyKey;
 import io.mirach.server.node.NodeConfig;
 import io.mirach.tls.Credentials;
 import io.netty.buffer.ByteBufAllocator;
@@ -55,6 +57,8 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -109,6 +113,37 @@ class PermissionsIT {
         assertThat(Files.readString(PAGE))
                 .as("if that is meant, take the tables from %s", own)
                 .endsWith(seen);
+    }
+
+    @Test
+    void theNextProjectOfANameInheritsNoIdempotencyKeys() throws Exception {
+        Project.QuotaChange quota =
+                new Project.QuotaChange(Optional.empty(), Optional.of(5L), Optional.empty());
+        for (int round = 0; round < 2; round++) {
+            cluster.admin().setProject("brief", quota);
+            Credentials user = cluster.user(Role.PROJECT_USER, "bea", "brief");
+            long id = createOnce(user, "brief-db");
+            cluster.admin().setProject("brief", quota);
+            assertThat(createOnce(user, "brief-db")).isEqualTo(id);
+
+            cluster.admin().deleteVolume("brief-db");
+            cluster.access().revoke("user", "bea", false);
+            cluster.admin().removeProject("brief");
+        }
+    }
+
+    private long createOnce(Credentials user, String name) throws Exception {
+        String body = Json.mapper().writeValueAsString(Map.of("name", name, "sizeBytes", SIZE));
+        HttpRequest request =
+                user.request(cluster.admin().endpoints().get(0), "/v1/volumes")
+                        .header(IdempotencyKey.HEADER, "first")
+                        .header("Content-Type", "application/json")
+                        .POST(HttpRequest.BodyPublishers.ofString(body))
+                        .build();
+        HttpResponse<String> answer =
+                user.newHttpClient().build().send(request, HttpResponse.BodyHandlers.ofString());
+        assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
+        return Json.mapper().readValue(answer.body(), VolumeView.class).id();
     }
 
     @Test

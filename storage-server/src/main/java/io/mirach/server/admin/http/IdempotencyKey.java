@@ -3,6 +3,7 @@ package io.mirach.server.admin.http;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import io.javalin.http.Context;
+import io.mirach.model.Project;
 import io.mirach.model.trust.Sha256;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
@@ -24,13 +25,13 @@ public record IdempotencyKey(String key, String request) {
      */
     public static Optional<IdempotencyKey> of(Context request, Object body) {
         return Optional.ofNullable(request.header(HEADER))
-                .map(key -> new IdempotencyKey(key, digest(List.of(request.path(), body))))
-                .map(key -> ApiCallers.of(request).tenant().map(key::within).orElse(key));
+                .map(key -> new IdempotencyKey(key, digest(List.of(request.path(), body))));
     }
 
     /** Each project has keys of its own. */
-    private IdempotencyKey within(String project) {
-        return new IdempotencyKey(digest(List.of(project, key)), request);
+    public IdempotencyKey within(Project project) {
+        Object scope = project.id().isPresent() ? project.id().get() : project.name();
+        return new IdempotencyKey(digest(List.of(scope, key)), request);
     }
 
     public IdempotencyKey {

@@ -49,7 +49,14 @@ public final class Creations {
     Made once(Optional<IdempotencyKey> key, Receipt.Kind kind, Creation creation) {
         return key.isEmpty()
                 ? new Made(creation.make(leader::change), Optional.empty())
-                : inTurn(key.get(), kind, creation);
+                : inTurn(ofCaller(key.get()), kind, creation);
+    }
+
+    private IdempotencyKey ofCaller(IdempotencyKey key) {
+        return leader.caller()
+                .tenant()
+                .map(name -> key.within(leader.readyImage().project(name)))
+                .orElse(key);
     }
 
     /**
