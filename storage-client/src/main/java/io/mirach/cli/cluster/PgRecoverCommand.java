@@ -134,7 +134,7 @@ final class PgRecoverCommand extends ChangeCommand {
     @Override
     protected String check(AdminClient client) {
         if (discardOld) {
-            return "delete what " + name() + " was before its recovery" + leftOn(found(client));
+            return "delete " + old(found(client));
         }
         RecoveryView view =
                 empty ? client.emptyRecovery(number()) : client.recovery(number(), from);
@@ -176,15 +176,18 @@ final class PgRecoverCommand extends ChangeCommand {
 
     @Override
     protected void change(AdminClient client, PrintWriter out) throws InterruptedException {
-        String what = check(client);
         if (discardOld) {
+            PgView before = found(client);
             client.discardReplaced(number());
             out.println(
-                    "what "
-                            + name()
-                            + " was before its recovery is deleted once the group is whole");
+                    before.recovery().isEmpty()
+                            ? old(before) + " is deleted"
+                            : "what "
+                                    + name()
+                                    + " was before its recovery is deleted once the group is whole");
             return;
         }
+        String what = check(client);
         if (!yes) {
             confirm(
                     "This will "
@@ -228,6 +231,12 @@ final class PgRecoverCommand extends ChangeCommand {
                                                 ErrorCode.NO_SUCH_PLACEMENT_GROUP,
                                                 "there is no " + name())
                                         .withRemedy("mirach pg ls"));
+    }
+
+    private String old(PgView pg) {
+        return pg.recovery().isEmpty()
+                ? "the outvoted log of " + name()
+                : "what " + name() + " was before its recovery" + leftOn(pg);
     }
 
     private static String leftOn(PgView pg) {
