@@ -103,7 +103,7 @@ final class MetaLeadership implements Outlook {
         agenda.letExpire(time.expires());
         boolean again = Math.abs(nowMs - repeatedAtMs) >= AGAIN_MS;
         List<Step> steps = new ArrayList<>(planGroups(image, nowMs));
-        steps.addAll(agenda.plan(image, nowMs, again));
+        steps.addAll(agenda.plan(image, time.toSchedule(), again));
         if (again) {
             repeatedAtMs = nowMs;
             steps.addAll(sealTerms.overdue(image));

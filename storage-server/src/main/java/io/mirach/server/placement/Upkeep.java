@@ -80,11 +80,13 @@ public final class Upkeep {
         image.clonesOf(volume.id())
                 .flatMap(clone -> clone.origin().stream())
                 .forEach(origin -> cloned.add(origin.snapshot()));
+        // Also for the command: a lock may be set before that is applied.
+        long passedMs = expires ? nowMs : 0;
         plan.delete().stream()
                 .filter(snapshot -> snapshot.state() == Snapshot.State.READY)
-                .filter(snapshot -> !snapshot.protection().holds(expires ? nowMs : 0))
+                .filter(snapshot -> !snapshot.protection().holds(passedMs))
                 .filter(snapshot -> !cloned.contains(snapshot.id()))
-                .map(snapshot -> new VolumeStep.DeleteScheduled(volume, snapshot, nowMs))
+                .map(snapshot -> new VolumeStep.DeleteScheduled(volume, snapshot, passedMs))
                 .forEach(steps::add);
         if (plan.take() && hasRoom(image, volume)) {
             steps.add(new VolumeStep.TakeScheduled(volume, nameOf(volume, nowMs), nowMs));

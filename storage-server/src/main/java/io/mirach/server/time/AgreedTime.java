@@ -69,6 +69,14 @@ public record AgreedTime(
         }
     }
 
+    /**
+     * The time for schedules. Snapshots that were dated by a clock that is behind would push out
+     * the older ones, and all expire once the clocks agree.
+     */
+    public long toSchedule() {
+        return state == State.UNKNOWN ? latestMs : nowMs;
+    }
+
     /** How long from {@link #nowMs} to keep something, so that it stays that long by any clock. */
     public long atLeast(long keepMs) {
         return keepMs == 0 ? 0 : keepMs + latestMs - nowMs;

@@ -7,11 +7,13 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.LayerId;
 import io.mirach.model.Protection;
 import io.mirach.model.Snapshot;
+import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.StorageNode;
 import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.metadata.MetaFixtures;
+import io.mirach.server.placement.SchedulePlan;
 import io.mirach.server.time.AgreedTime.State;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
@@ -207,5 +209,29 @@ class ClusterClockTest {
             pass(1000);
             assertThat(all).as("step %s", step).allMatch(each -> each.clock.millis() == trueMs);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {YEAR, -YEAR})
+    void snapshotsTakenBeforeTheClocksAgreeDoNotExpireWhenTheyDo(long aheadMs) {
+        SnapshotSchedule daily =
+                new SnapshotSchedule(List.of(new SnapshotSchedule.Rule(DAY, 7 * DAY)));
+        c.refusal = Optional.of(ErrorCode.UNREACHABLE);
+        b.aheadMs = aheadMs;
+        pass(0);
+        Snapshot taken =
+                new Snapshot(
+                        1,
+                        "s",
+                        new LayerId(1),
+                        1 << 20,
+                        Snapshot.State.READY,
+                        a.clock.time().toSchedule());
+        setAll(0);
+        assertTime(a, State.AGREED, 0);
+        assertThat(
+                        SchedulePlan.of(daily, List.of(taken), a.clock.time().toSchedule(), true)
+                                .delete())
+                .isEmpty();
     }
 }
