@@ -9,13 +9,22 @@ import io.mirach.client.transport.EventLoops;
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.client.transport.TransportConfig;
 import io.mirach.model.ClusterLevel;
+import io.mirach.model.trust.AuditEvent;
+import io.mirach.model.trust.AuditRecord;
+import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.server.admin.health.StatusAdmin;
+import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.metadata.DirectMetaLog;
 import io.mirach.server.metadata.LevelCommand;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.NodeCommand;
+import io.mirach.server.metadata.TrustCommand;
+import io.mirach.server.time.AgreedClocks;
+import io.mirach.server.time.ClusterClock;
+import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -152,5 +161,34 @@ class UpgradeTest {
         log.log(new LevelCommand.Raised(1, four)).orThrow();
         log.log(new LevelCommand.Raising(1, three)).orThrow();
         assertThat(log.state().level()).isEqualTo(new ClusterLevel(1, 1));
+    }
+
+    @Test
+    void theAuditLogSaysWhoRaisedTheLevel() throws InterruptedException {
+        Set<UUID> dirs = LevelCommand.dataDirs(map.image().nodes().values());
+        log.log(new LevelCommand.Raising(ClusterLevel.TRUST, dirs)).orThrow();
+        log.log(new LevelCommand.Raised(ClusterLevel.TRUST, dirs)).orThrow();
+        log.log(
+                        new TrustCommand.Secure(
+                                MetaFixtures.secured(ClusterLevel.TRUST, true)
+                                        .security()
+                                        .orElseThrow()))
+                .orThrow();
+        beat(ClusterLevel.TRUST, 1, 2, 3);
+        ClusterClock clock = AgreedClocks.following(Clock.systemUTC());
+        MetaLeader leader =
+                new MetaLeader(map, meta, observations, null, null, clock, connections)
+                        .as(Caller.local("root", "node-1"), "POST /v1/cluster/upgrade");
+
+        new StatusAdmin(leader, observations, upgrade, null, null, Optional::empty, clock)
+                .raiseLevel();
+        beat(ClusterLevel.NEWEST, 1, 2, 3);
+
+        assertThat(upgrade.view().upToDate()).isTrue();
+        assertThat(log.state().audit().after(0))
+                .singleElement()
+                .extracting(AuditRecord::event)
+                .extracting(AuditEvent::actor, AuditEvent::action, AuditEvent::outcome)
+                .containsExactly("root", "POST /v1/cluster/upgrade", "OK");
     }
 }
