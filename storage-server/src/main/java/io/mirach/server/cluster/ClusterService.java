@@ -13,6 +13,7 @@ import io.mirach.model.trust.Caller;
 import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Sha256;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.AttachReply;
@@ -33,6 +34,7 @@ import io.mirach.server.metadata.MetaReply;
 import io.mirach.server.metadata.NodeCommand;
 import io.mirach.server.metadata.TrustCommand;
 import io.mirach.server.transport.RequestHandler;
+import io.mirach.server.transport.WaitingReply;
 import io.mirach.tls.Authenticator;
 import java.time.Clock;
 import java.util.ArrayList;
@@ -45,6 +47,7 @@ import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -54,8 +57,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class ClusterService {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterService.class);
-    // Below what clients wait for an attachment, so that they learn the reason.
-    private static final long SETTLE_TIMEOUT_MS = 55_000;
     private static final int MAX_NAME_CHARS = 255;
 
     /** Longer than any migration should take. */
@@ -70,6 +71,7 @@ public final class ClusterService {
     private final Upgrade upgrade;
     private final NewsOfNodes news;
     private final Resumptions resumptions;
+    private final AttachmentWaits waits;
 
     public ClusterService(
             StorageNode self,
@@ -84,6 +86,7 @@ public final class ClusterService {
         this.observations = observations;
         this.terms = terms;
         this.resumptions = new Resumptions(observations.gatewayRuns(), terms);
+        this.waits = new AttachmentWaits(map);
         this.clock = clock;
         this.news = new NewsOfNodes(observations, clock::millis);
         this.upgrade = new Upgrade(map, meta, observations, terms);
@@ -100,7 +103,11 @@ public final class ClusterService {
      */
     public Map<Opcode, RequestHandler> handlers(Authenticator.Refusals refusals) {
         Map<Opcode, RequestHandler> handlers = new EnumMap<>(Opcode.class);
-        handlers.put(Opcode.GET_MAP, RequestHandler.ofJson(GetMap.class, this::getMap));
+        handlers.put(
+                Opcode.GET_MAP,
+                WaitingReply.ofJson(
+                        GetMap.class,
+                        (caller, request, reply) -> getMap(caller, request, refusals, reply)));
         handlers.put(
                 Opcode.GET_HEADS,
                 RequestHandler.ofJson(
@@ -108,14 +115,14 @@ public final class ClusterService {
                         (caller, query) -> VolumeHeads.answer(map, query)));
         handlers.put(
                 Opcode.ATTACH,
-                RequestHandler.ofJson(
+                WaitingReply.ofJson(
                         AttachRequest.class,
-                        (caller, request) -> attach(caller, request, refusals)));
+                        (caller, request, reply) -> attach(caller, request, refusals, reply)));
         handlers.put(
                 Opcode.DETACH,
-                RequestHandler.ofJson(
+                WaitingReply.ofJson(
                         DetachRequest.class,
-                        (caller, request) -> detach(caller, request, refusals)));
+                        (caller, request, reply) -> detach(caller, request, refusals, reply)));
         handlers.put(
                 Opcode.RENEW_ATTACHMENTS,
                 RequestHandler.ofJson(
@@ -158,12 +165,18 @@ public final class ClusterService {
                 || command instanceof CheckedOrder;
     }
 
-    private CompletableFuture<MapUpdate> getMap(Caller caller, GetMap request) {
-        CompletableFuture<MapUpdate> update =
-                request.newest()
-                        ? meta.ready().thenCompose(ready -> map.poll(caller, request))
-                        : map.poll(caller, request);
-        return update.thenApply(answer -> unlessRevoked(caller, answer));
+    private CompletableFuture<MapUpdate> getMap(
+            Caller caller, GetMap request, Authenticator.Refusals refusals, WaitingReply reply) {
+        return (request.newest() ? meta.ready() : CompletableFuture.completedFuture(null))
+                .thenCompose(ready -> reply.whileWanted(map.poll(caller, request)))
+                .whenComplete(
+                        (answer, failure) -> {
+                            if (FutureFailure.cause(failure) instanceof MirachException refusal
+                                    && refusal.code() == ErrorCode.FORBIDDEN) {
+                                refusals.refused(caller, Opcode.GET_MAP.name(), refusal.code());
+                            }
+                        })
+                .thenApply(answer -> unlessRevoked(caller, answer));
     }
 
     /**
@@ -191,7 +204,10 @@ public final class ClusterService {
     // ---- attachments ----
 
     private CompletableFuture<AttachReply> attach(
-            Caller caller, AttachRequest request, Authenticator.Refusals refusals) {
+            Caller caller,
+            AttachRequest request,
+            Authenticator.Refusals refusals,
+            WaitingReply reply) {
         AttachRights rights = new AttachRights(caller, Opcode.ATTACH, refusals);
         requireName("gateway", request.gateway());
         requireName("host", request.host());
@@ -227,9 +243,8 @@ public final class ClusterService {
                             rights.requireAttach(image, volume, attach);
                             return orders(caller, Opcode.ATTACH)
                                     .apply(attach)
-                                    .thenApply(MetaReply::orThrow)
-                                    .thenCompose(
-                                            reply -> settled(volume.id(), new Epoch(reply.id())));
+                                    .thenApply(logged -> new Epoch(logged.orThrow().id()))
+                                    .thenCompose(epoch -> waits.settled(volume.id(), epoch, reply));
                         });
     }
 
@@ -238,38 +253,11 @@ public final class ClusterService {
         return terms.expired(map.image().accessTo(volume));
     }
 
-    private CompletableFuture<AttachReply> settled(VolumeId volume, Epoch epoch) {
-        LOG.info("attaching {} as {}", volume, epoch);
-        return map.await(
-                        image ->
-                                image.accessTo(volume)
-                                        .attachment(epoch)
-                                        .filter(a -> a.state() == Attachment.State.PENDING)
-                                        .isEmpty(),
-                        SETTLE_TIMEOUT_MS)
-                .thenApply(
-                        image -> {
-                            Optional<Attachment> settled = image.accessTo(volume).attachment(epoch);
-                            Attachment granted =
-                                    settled.filter(a -> a.state() == Attachment.State.LIVE)
-                                            .orElseThrow(() -> revokedBeforehand(settled));
-                            return new AttachReply(granted, image.version());
-                        });
-    }
-
-    private static MirachException revokedBeforehand(Optional<Attachment> attachment) {
-        String why =
-                attachment
-                        .map(Attachment::revokedBecause)
-                        .filter(reason -> !reason.isEmpty())
-                        .map(reason -> ": " + reason)
-                        .orElse("");
-        return new MirachException(
-                ErrorCode.FENCED, "the attachment was revoked before it was granted" + why);
-    }
-
     private CompletableFuture<Void> detach(
-            Caller caller, DetachRequest request, Authenticator.Refusals refusals) {
+            Caller caller,
+            DetachRequest request,
+            Authenticator.Refusals refusals,
+            WaitingReply reply) {
         AttachRights rights = new AttachRights(caller, Opcode.DETACH, refusals);
         String proof = Sha256.ofText(request.ownerSecret());
         return meta.ready()
@@ -287,15 +275,26 @@ public final class ClusterService {
                             return release(
                                     orders(caller, Opcode.DETACH),
                                     request.volume(),
-                                    request.epoch());
+                                    request.epoch(),
+                                    reply::whileWanted);
                         });
     }
 
     /** Ends an attachment, and completes once no placement group admits it any longer. */
     public CompletableFuture<Void> release(Orders orders, VolumeId volume, Epoch epoch) {
+        return release(orders, volume, epoch, wait -> wait);
+    }
+
+    private CompletableFuture<Void> release(
+            Orders orders,
+            VolumeId volume,
+            Epoch epoch,
+            UnaryOperator<CompletableFuture<ClusterImage>> limited) {
         return orders.apply(new AccessCommand.Release(volume, epoch))
                 .thenApply(MetaReply::orThrow)
-                .thenCompose(reply -> gone(volume, a -> a.epoch().equals(epoch)));
+                .thenCompose(
+                        reply -> limited.apply(waits.gone(volume, a -> a.epoch().equals(epoch))))
+                .thenApply(image -> null);
     }
 
     /**
@@ -306,13 +305,7 @@ public final class ClusterService {
             Orders orders, VolumeId volume, String gateway, String reason) {
         return orders.apply(new AccessCommand.Revoke(volume, gateway, reason))
                 .thenApply(MetaReply::orThrow)
-                .thenCompose(reply -> gone(volume, a -> a.gateway().equals(gateway)));
-    }
-
-    private CompletableFuture<Void> gone(VolumeId volume, Predicate<Attachment> which) {
-        return map.await(
-                        image -> image.accessTo(volume).attachments().stream().noneMatch(which),
-                        SETTLE_TIMEOUT_MS)
+                .thenCompose(reply -> waits.gone(volume, a -> a.gateway().equals(gateway)))
                 .thenApply(image -> null);
     }
 

@@ -34,7 +34,7 @@ final class MapFeed {
      */
     static final int IMAGES_KEPT = 8192;
 
-    private static final int MAX_POLLS = 16_384;
+    static final int MAX_POLLS = 16_384;
     private static final int MAX_WAIT_MS = 60_000;
     // More never fit a frame, and the attempt would take more heap than the map itself.
     private static final long MAX_RECORDS_SENT_WHOLE = 150_000;
@@ -114,7 +114,7 @@ final class MapFeed {
         }
     }
 
-    /** Answers when there is news, or after the wait. */
+    /** Answers when there is news, or after the wait. Cancelling the answer ends the wait. */
     void poll(Caller caller, GetMap request, CompletableFuture<MapUpdate> answer) {
         Poll poll = new Poll(caller, request, answer);
         if (hasNews(poll) || request.waitMs() <= 0) {
@@ -131,7 +131,13 @@ final class MapFeed {
                             () -> answer(poll),
                             Math.min(request.waitMs(), MAX_WAIT_MS),
                             TimeUnit.MILLISECONDS);
-            answer.whenComplete((done, failure) -> timer.cancel(false));
+            answer.whenComplete(
+                    (done, failure) -> {
+                        timer.cancel(false);
+                        if (answer.isCancelled()) {
+                            thread.execute(() -> waiting.remove(poll));
+                        }
+                    });
         }
     }
 

@@ -22,6 +22,7 @@ import io.mirach.server.metadata.TrustCommand;
 import io.mirach.server.time.AgreedTime;
 import io.mirach.server.time.ClusterClock;
 import io.mirach.server.transport.RequestHandler;
+import io.mirach.server.transport.WaitingReply;
 import io.mirach.tls.Authenticator;
 import io.mirach.tls.Keyring;
 import io.mirach.tls.Pem;
@@ -82,7 +83,7 @@ public final class TrustService {
 
     public Map<Opcode, RequestHandler> handlers() {
         return Map.of(
-                Opcode.GET_TRUST, RequestHandler.ofJson(GetTrust.class, this::poll),
+                Opcode.GET_TRUST, WaitingReply.ofJson(GetTrust.class, this::poll),
                 Opcode.CERTIFY, RequestHandler.ofJson(Certify.class, this::certify),
                 Opcode.INSPECT,
                         RequestHandler.ofJson(Query.class, (caller, query) -> inspect(query)),
@@ -92,11 +93,10 @@ public final class TrustService {
                                 (caller, question) -> VolumeGuard.answer(map, meta, question)));
     }
 
-    private CompletableFuture<Trust> poll(Caller caller, GetTrust request) {
+    private CompletableFuture<Trust> poll(Caller caller, GetTrust request, WaitingReply reply) {
         Keyring keyring = authenticator.keyring();
-        return keyring.reaches(
-                        request.knownVersion() + 1,
-                        Duration.ofMillis(Math.min(request.waitMs(), MAX_WAIT_MS)))
+        Duration patience = Duration.ofMillis(Math.min(request.waitMs(), MAX_WAIT_MS));
+        return reply.whileWanted(keyring.reaches(request.knownVersion() + 1, patience))
                 .thenApply(
                         newer ->
                                 keyring.trust()

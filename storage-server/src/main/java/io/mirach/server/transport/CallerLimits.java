@@ -79,7 +79,9 @@ final class CallerLimits {
             throw e;
         }
         try {
-            return handler.handle(caller, body).whenComplete((reply, failure) -> held.close());
+            CompletableFuture<ByteBuf> answer = handler.handle(caller, body);
+            answer.whenComplete((reply, failure) -> held.close());
+            return answer;
         } catch (RuntimeException e) {
             held.close();
             throw e;

@@ -26,8 +26,10 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOutboundBuffer;
 import java.io.IOException;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -54,6 +56,8 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
     private final RequestRoutes routes;
     private final RequestMemory.Account memory;
     private final WriteBatch<Reply> outbox;
+    // Any thread removes from it.
+    private final Set<WaitingReply> waiting = ConcurrentHashMap.newKeySet();
     private String peer = "";
     private Shares.Party party = Shares.Party.at("");
     private boolean greeted;
@@ -103,6 +107,12 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
                         config.helloTimeout().toMillis(),
                         TimeUnit.MILLISECONDS);
         ctx.fireChannelActive();
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext ctx) {
+        waiting.forEach(WaitingReply::abandon);
+        ctx.fireChannelInactive();
     }
 
     @Override
@@ -183,6 +193,10 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
         } catch (RuntimeException e) {
             refuse(frame, charge, e);
             return;
+        }
+        if (answer instanceof WaitingReply reply) {
+            waiting.add(reply);
+            reply.whenComplete((body, failure) -> waiting.remove(reply));
         }
         answer.whenComplete(
                 (body, failure) -> {

@@ -165,4 +165,14 @@ class ClusterMapTest {
                                 assertThat(((MirachException) e.getCause()).code())
                                         .isEqualTo(ErrorCode.TIMEOUT));
     }
+
+    @Test
+    void aCancelledPollGivesUpItsPlace() throws Exception {
+        map.publish(images.get(0));
+        for (int i = 0; i < MapFeed.MAX_POLLS; i++) {
+            map.poll(Caller.anyone(""), GetMap.poll(1, 60_000)).cancel(false);
+        }
+        get(map.poll(Caller.anyone(""), GetMap.poll(1, 0)));
+        assertThat(get(map.poll(Caller.anyone(""), GetMap.poll(1, 1))).version()).isEqualTo(1);
+    }
 }

@@ -21,6 +21,7 @@ import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.AttachRequest;
 import io.mirach.protocol.cluster.DetachRequest;
+import io.mirach.protocol.cluster.GetMap;
 import io.mirach.server.metadata.AllOf;
 import io.mirach.server.metadata.CheckedOrder;
 import io.mirach.server.metadata.DirectMetaLog;
@@ -30,6 +31,8 @@ import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.TrustCommand;
 import io.mirach.server.metadata.VolumeCommand;
 import io.mirach.server.transport.RequestHandler;
+import io.mirach.server.transport.WaitingReply;
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.time.Clock;
 import java.time.Duration;
@@ -153,5 +156,31 @@ class NativeRightsTest {
 
         assertThat(map.image().accessTo(VM).held()).isEmpty();
         assertThat(log.state().security().orElseThrow().revoked()).isEmpty();
+    }
+
+    @Test
+    void aRefusalOfTheWholeMapIsNoted() {
+        assertThat(ask(Caller.anyone(""), Opcode.GET_MAP, GetMap.poll(0, 0)))
+                .isEqualTo(ErrorCode.OK);
+        assertThat(ask(GATEWAY, Opcode.GET_MAP, GetMap.poll(0, 0))).isEqualTo(ErrorCode.FORBIDDEN);
+        assertThat(noted).containsExactly("GET_MAP");
+    }
+
+    @Test
+    void anAbandonedRequestStopsWaitingAndItsOrderStands() {
+        abandon(Opcode.GET_MAP, GetMap.poll(map.image().version(), 60_000));
+        abandon(Opcode.ATTACH, attachAs("hv"));
+        assertThat(map.image().accessTo(VM).held()).hasSize(1);
+        abandon(Opcode.DETACH, new DetachRequest(VM, new Epoch(1), "secret"));
+        assertThat(map.image().accessTo(VM).held()).isEmpty();
+    }
+
+    private void abandon(Opcode opcode, Object request) {
+        ByteBuf body = JsonBody.encode(request, ByteBufAllocator.DEFAULT);
+        WaitingReply reply = (WaitingReply) handlers.get(opcode).handle(Caller.anyone(""), body);
+        assertThat(reply).isNotDone();
+        reply.abandon();
+        assertThat(reply.handle((none, failure) -> FutureFailure.named(failure).code()))
+                .isCompletedWithValue(ErrorCode.UNKNOWN_OUTCOME);
     }
 }

@@ -232,4 +232,37 @@ class RequestMemoryTest {
         held.remove().complete(Unpooled.directBuffer(MIB).writeZero(MIB));
         assertRefused(polls.get(0));
     }
+
+    @Test
+    void waitsEndWithTheirConnectionAndGiveBackTheShare() throws Exception {
+        serve(
+                64 * MIB,
+                LONG,
+                WaitingReply.ofJson(
+                        String.class,
+                        (caller, request, reply) -> {
+                            CompletableFuture<ByteBuf> wait = new CompletableFuture<>();
+                            held.add(wait);
+                            return reply.whileWanted(wait);
+                        }));
+        // Each round takes all of the peer's share.
+        for (int round = 0; round < 2; round++) {
+            try (NodeConnections peer =
+                    new NodeConnections(loops, TransportConfig.DEFAULT, "same", Optional::empty)) {
+                for (int i = 0; i < 3; i++) {
+                    ByteBuf body =
+                            JsonBody.encode("x".repeat(2 * MIB - 2), ByteBufAllocator.DEFAULT);
+                    peer.request(
+                            server.orElseThrow().address().toString(), Opcode.GET_MAP, body, LONG);
+                }
+                await().until(() -> held.size() == 3);
+                assertThat(held).noneMatch(CompletableFuture::isDone);
+            }
+            await().until(() -> held.stream().allMatch(CompletableFuture::isCancelled));
+            // The share follows within the same task.
+            for (EventExecutor loop : loops.group()) {
+                loop.submit(held::clear).get();
+            }
+        }
+    }
 }
