@@ -376,7 +376,8 @@ final class RatisGroup<R>
     public void applied(long index) {
         members.applied(index);
         checkpoints.applied();
-        if (userStateMachine.isReadAtFollowers()) {
+        // With one left behind, another follower may be the only witness of this commit.
+        if (userStateMachine.isReadAtFollowers() || view.leavesOneBehind()) {
             view.tellCommit(index);
         }
     }

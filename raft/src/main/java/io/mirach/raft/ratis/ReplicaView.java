@@ -64,6 +64,16 @@ final class ReplicaView {
         appenders.values().forEach(appender -> appender.tellCommit(index));
     }
 
+    /** Whether this replica leads, and goes on without one of its followers. */
+    boolean leavesOneBehind() {
+        for (PeerAppender appender : appenders.values()) {
+            if (appender.isLeftBehind()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     void leadsNoMore() {
         appenders.clear();
     }

@@ -1,5 +1,6 @@
 package io.mirach.raft.ratis;
 
+import static io.mirach.raft.ratis.TestCluster.command;
 import static io.mirach.raft.ratis.TestCluster.get;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -9,8 +10,11 @@ import io.mirach.raft.ratis.TestCluster.Node;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -57,6 +61,25 @@ class BackInTimeIT extends ThreeVoters {
 
         assertThat(cluster.converged(group)).contains("three");
         assertThat(distrusted()).containsExactly(other.id);
+    }
+
+    @Test
+    void theOnlyWitnessHearsOfACommitBeforeTheNextHeartbeat() throws InterruptedException {
+        cluster.converged(group);
+        cluster.followers(group).get(0).stop();
+        Node leads = cluster.leader(group);
+        Semaphore applied = new Semaphore(0);
+        cluster.followers(group).forEach(node -> node.machine(group).duringApply(applied::release));
+        long[] lateMs = new long[15];
+        for (int i = 0; i < lateMs.length; i++) {
+            get(leads.log(group).propose(command("c" + i)));
+            long committed = System.nanoTime();
+            assertThat(applied.tryAcquire(1, TimeUnit.MINUTES)).isTrue();
+            lateMs[i] = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - committed);
+        }
+        Arrays.sort(lateMs);
+        // Heartbeats are 150 ms apart.
+        assertThat(lateMs[lateMs.length / 2]).isLessThan(60);
     }
 
     /** The witness ends in a lower term than the others' next, in the same, or in a higher one. */

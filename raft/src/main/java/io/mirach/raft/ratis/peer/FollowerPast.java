@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Whether a follower's past is what its leader takes it for. Raft trusts that it is; a data dir
  * that comes back from a backup breaks that trust. Confined to the link's loop, but for {@link
- * #contradicts} and {@link #distrust}.
+ * #agrees}, {@link #contradicts} and {@link #distrust}.
  */
 final class FollowerPast {
     private static final Logger LOG = LoggerFactory.getLogger(FollowerPast.class);
@@ -24,7 +24,7 @@ final class FollowerPast {
 
     private long connection;
     private boolean comparing;
-    private boolean agrees;
+    private volatile boolean agrees;
     private volatile boolean contradicts;
     private volatile Optional<String> forgot = Optional.empty();
 

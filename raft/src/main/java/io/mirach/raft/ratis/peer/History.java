@@ -50,7 +50,8 @@ public record History(long term, boolean leads, long committed, List<Span> spans
     }
 
     private boolean overrules(History other) {
-        if (isCompleteFor(other) && spans.stream().allMatch(span -> span.last < other.committed)) {
+        long needed = Math.max(other.committed, other.lastOf(term));
+        if (isCompleteFor(other) && spans.stream().allMatch(span -> span.last < needed)) {
             return true;
         }
         long binding = bindingFor(other);
@@ -76,7 +77,15 @@ public record History(long term, boolean leads, long committed, List<Span> spans
         return false;
     }
 
-    /** A leader has all that was committed up to its term (Raft, section 5.4). */
+    private long lastOf(long wanted) {
+        return spans.stream()
+                .filter(span -> span.term == wanted)
+                .mapToLong(Span::last)
+                .max()
+                .orElse(-1);
+    }
+
+    /** A leader has all of its own term, and all that was committed before (Raft, section 5.4). */
     private boolean isCompleteFor(History other) {
         return leads && term >= other.term;
     }

@@ -144,6 +144,11 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
         sendSoon();
     }
 
+    /** Whether the group goes on without this follower. Any thread. */
+    public boolean isLeftBehind() {
+        return (!past.agrees() || needsBackfill) && isRunning();
+    }
+
     private void sendSoon() {
         if (due.compareAndSet(false, true)) {
             try {

@@ -183,6 +183,10 @@ final class PeerRpc implements RaftServerRpc {
     private void requireSameHistory(RaftRpcRequestProto header) throws IOException {
         UUID group = VoteGuard.group(header);
         History own = settings.histories().of(group);
+        if (own.leads()) {
+            // By the time it answers, the voter may have entries that this history lacks.
+            throw new IOException("the election in " + group + " is over");
+        }
         Optional<byte[]> told = await(header, link -> link.history(header));
         if (told.isPresent()) {
             UUID voter = UUID.fromString(header.getReplyId().toStringUtf8());

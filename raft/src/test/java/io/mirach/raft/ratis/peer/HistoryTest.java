@@ -49,6 +49,15 @@ class HistoryTest {
     }
 
     @Test
+    void aLeaderHasAlsoThoseEntriesOfItsTermThatAreNotCommitted() {
+        History idle = leader(2, 11, COMMON, new Span(2, 11, 11, Span.UNKNOWN));
+        assertThat(idle.contradicts(follower(2, 10, COMMON, new Span(2, 11, 12, 8)))).isTrue();
+        assertThat(idle.contradicts(follower(2, 10, COMMON, new Span(2, 11, 11, Span.UNKNOWN))))
+                .isFalse();
+        assertThat(idle.contradicts(follower(2, 10, new Span(1, 0, 12, 7)))).isFalse();
+    }
+
+    @Test
     void aHigherTermDoesNotExcuseOtherCommittedEntries() {
         assertThat(
                         follower(5, 20, COMMON, new Span(5, 11, 20, 8))

@@ -20,8 +20,10 @@ import java.net.Socket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
@@ -45,6 +47,8 @@ class PeerRpcTest {
 
     private final List<PeerRpc> open = new ArrayList<>();
     private final AtomicInteger votes = new AtomicInteger();
+    private final AtomicInteger contradictions = new AtomicInteger();
+    private final Map<UUID, History> histories = new ConcurrentHashMap<>();
     private final UUID group = UUID.randomUUID();
     private final UUID asker = UUID.randomUUID();
     private final UUID answerer = UUID.randomUUID();
@@ -100,21 +104,31 @@ class PeerRpcTest {
                                             @Override
                                             public void asks(UUID groupId) {}
                                         }),
-                                new EmptyHistories(),
+                                new HistoryOf(id),
                                 PeerConnections.PLAIN));
         open.add(rpc);
         rpc.start();
         return rpc;
     }
 
-    private static final class EmptyHistories implements History.Source {
-        @Override
-        public History of(UUID group) {
-            return new History(0, false, -1, List.of());
+    private final class HistoryOf implements History.Source {
+        private final UUID host;
+
+        HistoryOf(UUID host) {
+            this.host = host;
         }
 
         @Override
-        public void compared(UUID group, UUID voter, History voters, boolean contradicts) {}
+        public History of(UUID group) {
+            return histories.getOrDefault(host, new History(0, false, -1, List.of()));
+        }
+
+        @Override
+        public void compared(UUID group, UUID voter, History voters, boolean contradicts) {
+            if (contradicts) {
+                contradictions.incrementAndGet();
+            }
+        }
     }
 
     private RequestVoteRequestProto vote(UUID to) {
@@ -153,6 +167,21 @@ class PeerRpcTest {
         rpc(answerer, port);
         await().ignoreExceptionsInstanceOf(IOException.class)
                 .until(() -> asking.requestVote(vote(answerer)).getTerm() == 7);
+    }
+
+    @Test
+    void lateRequestOfTheWinnerIsNotContradictedByWhatItHasWrittenSince() throws IOException {
+        int port = LoopbackPorts.findFree(1);
+        PeerRpc asking = rpc(asker, LoopbackPorts.findFree(1));
+        rpc(answerer, port);
+        knows(asking, answerer, port);
+        histories.put(asker, new History(1, true, 0, List.of(new History.Span(1, 0, 1, 7))));
+        histories.put(answerer, new History(1, false, 2, List.of(new History.Span(1, 0, 2, 7))));
+
+        assertThatThrownBy(() -> asking.requestVote(vote(answerer)))
+                .isInstanceOf(IOException.class);
+
+        assertThat(contradictions).hasValue(0);
     }
 
     @Test
