@@ -212,7 +212,7 @@ class MapFeedTest {
         Snapshot snapshot =
                 new Snapshot(1, "s", new LayerId(2), 3, Snapshot.State.READY, 4)
                         .on(Optional.of(new Base(5, new LayerId(6))))
-                        .withDigest("d")
+                        .withConfirmedDigest("d")
                         .inSet(7);
         assertThat(
                         Json.mapper()
@@ -226,6 +226,23 @@ class MapFeedTest {
                                                 List.of()))
                                 .replace("\"", ""))
                 .contains(
-                        "[1,s,2,3,READY,4,{snapshot:5,since:6},{untilTakenAway:false,lockedUntilMs:0},false,d,7]");
+                        "[1,s,2,3,READY,4,{snapshot:5,since:6},{untilTakenAway:false,lockedUntilMs:0},false,d,7,true]");
+    }
+
+    @Test
+    void aSnapshotIsReadWithTheFieldsOfOlderAndOfNewerReleases() throws Exception {
+        for (String more : List.of("", ",null,8")) {
+            String delta =
+                    "{'id':1,'head':9,'removed':[],'snapshots':[[1,'s',2,3,'READY',4,null,null,false,'d',7"
+                            + more
+                            + "]]}";
+            Snapshot read =
+                    Json.mapper()
+                            .readValue(delta.replace('\'', '"'), VolumeDelta.class)
+                            .snapshots()
+                            .get(0);
+            assertThat(read.set()).contains(7L);
+            assertThat(read.digestConfirmed()).isEmpty();
+        }
     }
 }
