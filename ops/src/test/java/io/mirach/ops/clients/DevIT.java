@@ -107,7 +107,8 @@ class DevIT {
     /** docs/metrics.md names each of Mirach's own metrics that nodes serve, and no other. */
     private static void everyMetricIsDocumented(DevCluster cluster) throws Exception {
         String endpoint = Files.readString(cluster.dir().resolve("endpoint")).strip();
-        Set<String> served = new HashSet<>();
+        // A healthy cluster has no series of this one; ProgressHealthTest sees it served.
+        Set<String> served = new HashSet<>(Set.of("mirach_health_problems"));
         // Only a node that has served a volume has its metrics, and not every node leads a group.
         for (String node : endpoint.split(",", -1)) {
             HttpRequest request =
