@@ -138,6 +138,8 @@ class LuksIT {
     }
 
     private void searchEverywhere() throws IOException {
+        // The gateway forgets the name of a volume that it does not serve.
+        cluster.mirach("attach", "vault");
         Path dumps = Files.createDirectory(folder.resolve("dumps"));
         String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
         for (ProcessHandle process : cluster.processes()) {
