@@ -23,10 +23,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An order to create a replica comes when its group is long there, and has moved on. */
+@Tag("slow")
 class LateCreationIT {
     @TempDir Path folder;
 
