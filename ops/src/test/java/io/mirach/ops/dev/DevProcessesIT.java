@@ -107,9 +107,9 @@ class DevProcessesIT {
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.output())
                 .containsSubsequence(
+                        "  no secret for you",
                         "stopping 3 nodes",
                         "error: INTERNAL: gateway ended with exit code 7",
-                        "  no secret for you",
                         "remedy: read " + data.resolve("gateway.log"));
         assertThat(data.toFile().list()).doesNotContain("node-1.pid", "gateway.pid", "endpoint");
     }
