@@ -46,10 +46,16 @@ public record NodeHeartbeat(
      *
      * @param id random, drawn at its start
      * @param awaitsMap whether it serves nothing yet, since its map is from before its start
+     * @param disks all its data dirs, whether they serve or not
      */
-    public record Run(long id, List<Outvoted> outvoted, boolean awaitsMap) {
+    public record Run(long id, List<Outvoted> outvoted, boolean awaitsMap, List<DiskReport> disks) {
         public Run {
             outvoted = List.copyOf(outvoted);
+            disks = List.copyOf(Objects.requireNonNullElse(disks, List.of()));
+        }
+
+        public Run(long id, List<Outvoted> outvoted, boolean awaitsMap) {
+            this(id, outvoted, awaitsMap, List.of());
         }
     }
 
@@ -65,6 +71,16 @@ public record NodeHeartbeat(
     boolean isTooEarlyToLead() {
         return run.filter(Run::awaitsMap).isPresent()
                 && replicas.stream().noneMatch(r -> r.status().role() == ReplicaStatus.Role.LEADER);
+    }
+
+    /** Empty from releases below level 4. */
+    public List<DiskReport> disks() {
+        return run.map(Run::disks).orElse(List.of());
+    }
+
+    public NodeHeartbeat withDisks(List<DiskReport> disks) {
+        Run own = run.orElseGet(() -> new Run(0, List.of(), false));
+        return with(new Run(own.id(), own.outvoted(), own.awaitsMap(), disks));
     }
 
     public List<Outvoted> outvoted() {

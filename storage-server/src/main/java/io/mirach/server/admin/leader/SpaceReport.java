@@ -5,11 +5,17 @@ import io.mirach.admin.StatusView;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.StorageNode;
 import io.mirach.model.Volume;
+import io.mirach.server.cluster.DiskReport;
 import io.mirach.server.cluster.NodeHeartbeat;
 import io.mirach.server.cluster.NodeObservations;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
 
 /** How full the disks are. Stateless; any thread. */
 public record SpaceReport(ClusterImage image, NodeObservations seen) {
@@ -53,16 +59,25 @@ public record SpaceReport(ClusterImage image, NodeObservations seen) {
         };
     }
 
+    /** Space that data dirs of a node share is counted once. */
     public StatusView.Capacity capacity() {
         long total = 0;
         long used = 0;
         long available = 0;
         for (String node : image.nodes().keySet()) {
+            Map<UUID, String> fileSystems = new HashMap<>();
+            for (DiskReport disk : seen.of(node).map(NodeHeartbeat::disks).orElse(List.of())) {
+                disk.dataDir().ifPresent(id -> fileSystems.put(id, disk.fileSystem()));
+            }
+            Set<String> counted = new HashSet<>();
             for (NodeHeartbeat.DirUsage dir :
                     seen.of(node).map(NodeHeartbeat::dirs).orElse(List.of())) {
-                total += dir.capacityBytes();
                 used += dir.usedBytes();
-                available += dir.availableBytes();
+                String fileSystem = fileSystems.getOrDefault(dir.dataDir(), "");
+                if (fileSystem.isEmpty() || counted.add(fileSystem)) {
+                    total += dir.capacityBytes();
+                    available += dir.availableBytes();
+                }
             }
         }
         return new StatusView.Capacity(total, used, available);
