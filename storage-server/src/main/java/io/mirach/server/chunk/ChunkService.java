@@ -36,8 +36,8 @@ import java.util.Collection;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -58,11 +58,10 @@ public final class ChunkService implements AutoCloseable {
     private final ChunkServiceConfig config;
     private final PeerRoom peerRoom;
     private final HeadSeals seals;
-    private final DamageListener damageListener;
     private final ByteBufAllocator allocator;
     private final ReaderThreads readers;
     private final FairWrites writes;
-    private final Map<PlacementGroupId, ServedGroup> groups = new ConcurrentHashMap<>();
+    private final ServedGroups groups = new ServedGroups();
 
     /**
      * @param peerRoom what the other replicas say of their disks
@@ -72,12 +71,10 @@ public final class ChunkService implements AutoCloseable {
             ChunkServiceConfig config,
             PeerRoom peerRoom,
             NewHeads newHeads,
-            DamageListener damageListener,
             ByteBufAllocator allocator) {
         this.config = config;
         this.peerRoom = peerRoom;
         this.seals = new HeadSeals(newHeads, allocator);
-        this.damageListener = damageListener;
         this.allocator = allocator;
         this.writes = new FairWrites(config.writeShareBytes(), System::nanoTime);
         this.readers =
@@ -85,20 +82,34 @@ public final class ChunkService implements AutoCloseable {
                         config.readerThreads(), config.maxQueuedReads(), System::nanoTime);
     }
 
-    /** Starts to serve a group, or serves it by another log. */
-    public void serve(
-            PlacementGroupId id, ReplicatedLog<ChunkReply> log, ChunkStateMachine machine) {
-        groups.put(id, new ServedGroup(id, log, machine, config.maxWriteBytesInFlight()));
+    /** Serves a data dir's replica, in place of the one before. Returns whether that is new. */
+    public boolean serve(
+            UUID dataDir,
+            PlacementGroupId id,
+            ReplicatedLog<ChunkReply> log,
+            ChunkStateMachine machine) {
+        return groups.add(
+                new ServedGroup(dataDir, id, log, machine, config.maxWriteBytesInFlight()));
     }
 
-    /** Serves a group no longer. Requests under way end by themselves. */
-    public void stop(PlacementGroupId id) {
-        groups.remove(id);
+    /** Picks replicas. */
+    public interface Choice {
+        boolean includes(UUID dataDir, PlacementGroupId id, ChunkStateMachine machine);
+    }
+
+    /** Stops serving some replicas. Requests under way end by themselves. */
+    public void stopIf(Choice choice) {
+        groups.removeIf(group -> choice.includes(group.dataDir(), group.id(), group.machine()));
+    }
+
+    /** The state of a group that is served here. */
+    public Optional<ChunkStateMachine> machine(PlacementGroupId id) {
+        return Optional.ofNullable(groups.get(id)).map(ServedGroup::machine);
     }
 
     /** The groups that are served here now. */
     Collection<ServedGroup> groups() {
-        return groups.values();
+        return groups.all();
     }
 
     /** The opcodes that this service answers. */
@@ -362,10 +373,12 @@ public final class ChunkService implements AutoCloseable {
         try {
             return work.apply(group.machine());
         } catch (DamagedBlockException e) {
-            damageListener.damaged(group.machine().groupId(), e.layer(), e.block(), e.getMessage());
+            group.machine()
+                    .damageListener()
+                    .damaged(group.machine().groupId(), e.layer(), e.block(), e.getMessage());
             throw new MirachException(ErrorCode.DAMAGED_BLOCK, e.getMessage(), e);
         } catch (StoreException e) {
-            if (groups.get(group.id()) != group) {
+            if (!groups.contains(group)) {
                 throw new MirachException(
                         ErrorCode.NO_SUCH_PLACEMENT_GROUP, group.id() + " left this node", e);
             }
@@ -375,7 +388,9 @@ public final class ChunkService implements AutoCloseable {
             }
             LOG.error("{} cannot be read", group.id(), e);
             if (e.isCorruption()) {
-                damageListener.recordsDamaged(group.machine().groupId(), e.getMessage());
+                group.machine()
+                        .damageListener()
+                        .recordsDamaged(group.machine().groupId(), e.getMessage());
             }
             group.stepAside();
             throw new MirachException(ErrorCode.DAMAGED_BLOCK, e.getMessage(), e);
@@ -393,7 +408,7 @@ public final class ChunkService implements AutoCloseable {
     /** Answers no further reads; those that wait fail with SHUTTING_DOWN. */
     @Override
     public void close() {
-        groups.clear();
+        groups.removeIf(group -> true);
         writes.close();
         readers.close();
     }

@@ -99,6 +99,11 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
         return groupId;
     }
 
+    /** Who is to be told of this replica's damage. */
+    public DamageListener damageListener() {
+        return damageListener;
+    }
+
     @Override
     public LogPosition durablePosition() {
         return store.durablePosition();

@@ -11,6 +11,7 @@ import io.mirach.raft.ReplicaStatus;
 import io.mirach.raft.ReplicatedLog;
 import io.netty.buffer.ByteBuf;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -23,6 +24,7 @@ import org.slf4j.LoggerFactory;
 final class ServedGroup {
     private static final Logger LOG = LoggerFactory.getLogger(ServedGroup.class);
 
+    private final UUID dataDir;
     private final PlacementGroupId id;
     private final ReplicatedLog<ChunkReply> log;
     private final ChunkStateMachine machine;
@@ -32,14 +34,24 @@ final class ServedGroup {
     private final AtomicBoolean steppingAside = new AtomicBoolean();
 
     ServedGroup(
+            UUID dataDir,
             PlacementGroupId id,
             ReplicatedLog<ChunkReply> log,
             ChunkStateMachine machine,
             long maxBytesInFlight) {
+        this.dataDir = dataDir;
         this.id = id;
         this.log = log;
         this.machine = machine;
         this.maxBytesInFlight = maxBytesInFlight;
+    }
+
+    UUID dataDir() {
+        return dataDir;
+    }
+
+    boolean isSameAs(ServedGroup other) {
+        return log == other.log && machine == other.machine;
     }
 
     PlacementGroupId id() {

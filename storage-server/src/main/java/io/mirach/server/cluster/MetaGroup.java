@@ -37,6 +37,8 @@ public final class MetaGroup {
     private final ClusterRouting routing;
     private volatile MetaState state = MetaState.EMPTY;
     private volatile long begunTerm = -1;
+    // Guarded by this.
+    private long stateIndex = -1;
 
     /**
      * @param localLog this node's replica of the meta group, once it has one
@@ -47,9 +49,12 @@ public final class MetaGroup {
         this.routing = routing;
     }
 
-    /** This node's replica has applied more. */
-    public void reached(MetaState newest) {
-        state = newest;
+    /** A replica here has applied that entry. Of two, the one that is further counts. */
+    public synchronized void reached(MetaState newest, long index) {
+        if (index >= stateIndex) {
+            stateIndex = index;
+            state = newest;
+        }
     }
 
     /** As this node's replica has it: on the leader, the newest once it is {@link #ready}. */

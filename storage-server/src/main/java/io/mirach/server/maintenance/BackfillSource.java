@@ -29,6 +29,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -172,7 +173,7 @@ public final class BackfillSource {
     }
 
     private final Groups groups;
-    private final DamageListener damageListener;
+    private final Function<UUID, DamageListener> damageOfDir;
     private final ScheduledExecutorService thread;
     private final LongSupplier nanoTime;
     private final ByteBufAllocator allocator;
@@ -183,12 +184,12 @@ public final class BackfillSource {
      */
     public BackfillSource(
             Groups groups,
-            DamageListener damageListener,
+            Function<UUID, DamageListener> damageOfDir,
             ScheduledExecutorService thread,
             LongSupplier nanoTime,
             ByteBufAllocator allocator) {
         this.groups = groups;
-        this.damageListener = damageListener;
+        this.damageOfDir = damageOfDir;
         this.thread = thread;
         this.nanoTime = nanoTime;
         this.allocator = allocator;
@@ -256,7 +257,7 @@ public final class BackfillSource {
             throw new MirachException(
                     ErrorCode.BACK_PRESSURED, MAX_SESSIONS + " backfills are served already");
         }
-        return reading(order.raftGroupId(), () -> begin(order, group));
+        return reading(order, () -> begin(order, group));
     }
 
     private BackfillMessages.Opened begin(BackfillMessages.Open order, Held group) {
@@ -286,18 +287,20 @@ public final class BackfillSource {
         }
         session.used(nanoTime.getAsLong());
         return reading(
-                session.order.raftGroupId(),
+                session.order,
                 () ->
                         session.export.read(
                                 read.from(), session.order.since(), PAGE_BYTES, allocator));
     }
 
-    private <T> T reading(UUID group, Supplier<T> work) {
+    private <T> T reading(BackfillMessages.Open order, Supplier<T> work) {
         try {
             return work.get();
         } catch (DamagedBlockException e) {
             // The next leader may have it whole.
-            damageListener.damaged(group, e.layer(), e.block(), e.getMessage());
+            damageOfDir
+                    .apply(order.source())
+                    .damaged(order.raftGroupId(), e.layer(), e.block(), e.getMessage());
             throw new MirachException(ErrorCode.DAMAGED_BLOCK, e.getMessage(), e);
         } catch (StoreException e) {
             throw new MirachException(ErrorCode.NOT_READY, e.getMessage(), e);

@@ -30,6 +30,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -123,7 +124,7 @@ public final class Digests implements AutoCloseable {
     }
 
     private final Replicas replicas;
-    private final DamageListener damageListener;
+    private final Function<UUID, DamageListener> damageOfDir;
     private final Pace pace;
     private final ByteBufAllocator allocator;
     // Guarded by this; the oldest first.
@@ -139,11 +140,11 @@ public final class Digests implements AutoCloseable {
 
     public Digests(
             Replicas replicas,
-            DamageListener damageListener,
+            Function<UUID, DamageListener> damageOfDir,
             Pace pace,
             ByteBufAllocator allocator) {
         this.replicas = replicas;
-        this.damageListener = damageListener;
+        this.damageOfDir = damageOfDir;
         this.pace = pace;
         this.allocator = allocator;
     }
@@ -224,7 +225,9 @@ public final class Digests implements AutoCloseable {
             hash(job, held);
         } catch (StoreException e) {
             if (e.isCorruption()) {
-                damageListener.recordsDamaged(job.key.raftGroupId(), e.getMessage());
+                damageOfDir
+                        .apply(job.key.dataDir())
+                        .recordsDamaged(job.key.raftGroupId(), e.getMessage());
                 job.end(ReplicaDigest.State.DAMAGED, e.getMessage());
             }
             // Closed, or replaced by an imported state; or its disk fails, which ends the process.
@@ -242,7 +245,7 @@ public final class Digests implements AutoCloseable {
         long bytesPerSecond = pace.of(job.order);
         long total = state.countBlocks(-1);
         StateDigest digest = new StateDigest();
-        DamageCount damage = new DamageCount(job.key.raftGroupId());
+        DamageCount damage = new DamageCount(job.key);
         byte[] from = new byte[0];
         do {
             StatePage page = state.read(from, -1, PAGE_BYTES, allocator, damage);
@@ -278,17 +281,19 @@ public final class Digests implements AutoCloseable {
 
     /** Counts what is not intact, and passes it on. */
     private final class DamageCount implements Consumer<DamagedBlockException> {
-        private final UUID group;
+        private final Key key;
         private long blocks;
         private String first = "";
 
-        DamageCount(UUID group) {
-            this.group = group;
+        DamageCount(Key key) {
+            this.key = key;
         }
 
         @Override
         public void accept(DamagedBlockException found) {
-            damageListener.damaged(group, found.layer(), found.block(), found.getMessage());
+            damageOfDir
+                    .apply(key.dataDir())
+                    .damaged(key.raftGroupId(), found.layer(), found.block(), found.getMessage());
             if (blocks++ == 0) {
                 first = found.getMessage();
             }

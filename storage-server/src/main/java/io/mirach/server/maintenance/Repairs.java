@@ -15,7 +15,7 @@ import io.mirach.server.cluster.StoredBytesSurvey;
 import io.mirach.server.store.copy.BlockCopy;
 import io.mirach.server.store.failure.DamagedBlockException;
 import io.mirach.server.store.failure.StoreException;
-import io.mirach.server.transport.RequestHandler;
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,7 +39,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Remembers what is damaged in this node's replicas, and puts it right by copies from the others.
+ * Remembers what is damaged in a data dir's replicas, and puts it right by copies from the others.
  * Until then a damaged block is not served here, and a replica that has one hands leadership to one
  * that has none. A copy shows which entries it is as of, and is used only where it is certain that
  * no entry in between changed the block. Thread-safe; never blocks its caller.
@@ -184,32 +184,23 @@ public final class Repairs implements DamageListener, AutoCloseable {
 
     // ---- The other side ----
 
-    /** The opcodes that this answers. */
-    public Map<Opcode, RequestHandler> handlers() {
-        return Map.of(
-                Opcode.COPY_BLOCK,
-                (caller, body) -> {
-                    RepairMessages.Ask ask = JsonBody.decode(body, RepairMessages.Ask.class);
-                    try {
-                        return CompletableFuture.supplyAsync(
-                                () -> RepairMessages.encode(copy(ask), allocator), sourceThread);
-                    } catch (RejectedExecutionException e) {
-                        return CompletableFuture.failedFuture(
-                                new MirachException(
-                                        ErrorCode.SHUTTING_DOWN, "this node is stopping", e));
-                    }
-                });
+    CompletableFuture<ByteBuf> answer(RepairMessages.Ask ask) {
+        try {
+            return CompletableFuture.supplyAsync(
+                    () -> RepairMessages.encode(copy(ask), allocator), sourceThread);
+        } catch (RejectedExecutionException e) {
+            return CompletableFuture.failedFuture(
+                    new MirachException(ErrorCode.SHUTTING_DOWN, "this node is stopping", e));
+        }
+    }
+
+    static MirachException notHere(RepairMessages.Ask ask) {
+        return new MirachException(
+                ErrorCode.NO_SUCH_PLACEMENT_GROUP, "group " + ask.raftGroupId() + " is not here");
     }
 
     private RepairMessages.Answer copy(RepairMessages.Ask ask) {
-        Held held =
-                replicas.find(ask.raftGroupId())
-                        .filter(found -> found.dataDir().equals(ask.dataDir()))
-                        .orElseThrow(
-                                () ->
-                                        new MirachException(
-                                                ErrorCode.NO_SUCH_PLACEMENT_GROUP,
-                                                "group " + ask.raftGroupId() + " is not here"));
+        Held held = replicas.find(ask.raftGroupId()).orElseThrow(() -> notHere(ask));
         Optional<BlockCopy> copy;
         try {
             copy = held.machine().copy(new LayerId(ask.layer()), ask.block());
@@ -461,11 +452,15 @@ public final class Repairs implements DamageListener, AutoCloseable {
         }
     }
 
+    void stop() {
+        thread.shutdownNow();
+        sourceThread.shutdownNow();
+    }
+
     /** Waits for what is under way. */
     @Override
     public void close() {
-        thread.shutdownNow();
-        sourceThread.shutdownNow();
+        stop();
         try {
             if (!thread.awaitTermination(END_SECONDS, TimeUnit.SECONDS)) {
                 LOG.warn("a repair takes long to break off");

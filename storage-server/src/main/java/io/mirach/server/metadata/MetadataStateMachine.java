@@ -25,7 +25,7 @@ public final class MetadataStateMachine implements ReplicatedStateMachine<MetaRe
         void applied(ClusterImage image);
 
         /** The state as of the newest entry; told before its maps, and before its replies. */
-        default void reached(MetaState state) {}
+        default void reached(MetaState state, long index) {}
 
         /** This replica began or ceased to lead, or knows another leader. */
         void roleChanged(RoleChange change);
@@ -50,7 +50,7 @@ public final class MetadataStateMachine implements ReplicatedStateMachine<MetaRe
         this.store = store;
         this.listener = listener;
         this.applied = new Applied(MetaRecords.load(store), store.appliedPosition());
-        listener.reached(state());
+        listener.reached(state(), applied.position().index());
         image().ifPresent(listener::applied);
     }
 
@@ -93,7 +93,7 @@ public final class MetadataStateMachine implements ReplicatedStateMachine<MetaRe
         long known = state().version();
         store.replace(MetaRecords.all(next), copy.position());
         applied = new Applied(next, copy.position());
-        listener.reached(next);
+        listener.reached(next, copy.position().index());
         imported = Optional.empty();
         LOG.info("the cluster map is as of entry {} now, from another replica", copy.position());
         next.image().filter(image -> image.version() > known).ifPresent(listener::applied);
@@ -127,7 +127,7 @@ public final class MetadataStateMachine implements ReplicatedStateMachine<MetaRe
         MetaRecords.Changes changes = MetaRecords.between(before, after);
         store.commit(changes.puts(), changes.deletes(), position);
         applied = new Applied(after, position);
-        listener.reached(after);
+        listener.reached(after, position.index());
         images.forEach(listener::applied);
         return replies;
     }

@@ -15,7 +15,7 @@ import io.mirach.server.chunk.ChunkStateMachine;
 import io.mirach.server.chunk.DigestOrder;
 import io.mirach.server.maintenance.Backfills;
 import io.mirach.server.maintenance.Digests;
-import io.mirach.server.maintenance.Repairs;
+import io.mirach.server.maintenance.NodeRepairs;
 import io.mirach.server.metadata.MetadataStateMachine;
 import io.mirach.server.store.ChunkStores;
 import io.mirach.server.store.MetaStore;
@@ -51,7 +51,7 @@ final class HostedDir implements Backfills.Target, AutoCloseable {
             NodeConfig config,
             StoreMemory memory,
             MetadataStateMachine.Listener metaListener,
-            Repairs repairs,
+            NodeRepairs repairs,
             ReadLease.Channel leaseChannel,
             RaftHost.FailureListener failureListener,
             Backfills backfills,
@@ -175,14 +175,14 @@ final class HostedDir implements Backfills.Target, AutoCloseable {
                     groupId.equals(metaGroupId)
                             ? openMeta()
                             : new ChunkStateMachine(
-                                    groupId, stores, around.repairs(), this::digestOrdered);
+                                    groupId, stores, around.repairs().of(id), this::digestOrdered);
             machines.put(groupId, machine);
             return machine;
         } catch (StoreException e) {
             if (!e.isUnreadable()) {
                 throw e;
             }
-            around.repairs().recordsDamaged(groupId, e.getMessage());
+            around.repairs().of(id).recordsDamaged(groupId, e.getMessage());
             throw new StateDamagedException("its records cannot be read", e);
         }
     }
@@ -191,7 +191,10 @@ final class HostedDir implements Backfills.Target, AutoCloseable {
         MetaStore store = stores.metaStore(metaGroupId);
         try {
             store.whenUnreadable(
-                    () -> around.repairs().recordsDamaged(metaGroupId, "a compaction failed"));
+                    () ->
+                            around.repairs()
+                                    .of(id)
+                                    .recordsDamaged(metaGroupId, "a compaction failed"));
             return new MetadataStateMachine(store, around.metaListener());
         } catch (RuntimeException e) {
             store.close();

@@ -20,13 +20,13 @@ import io.mirach.server.chunk.ChunkStateMachine;
 import io.mirach.server.chunk.LayerReaper;
 import io.mirach.server.cluster.NodeHeartbeat;
 import io.mirach.server.maintenance.BackfillSource;
+import io.mirach.server.maintenance.NodeRepairs;
 import io.mirach.server.maintenance.Repairs;
 import io.mirach.server.metadata.MetaReply;
 import io.mirach.server.store.space.Room;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -46,11 +46,9 @@ public final class HostedGroups implements AutoCloseable {
     private final UUID metaGroupId;
     private final Map<UUID, HostedDir> dirs;
     private final ChunkService chunks;
-    private final Repairs repairs;
+    private final NodeRepairs repairs;
     private final LayerReaper reaper;
     private final Executor disk;
-    // What the chunk service serves. Guarded by this.
-    private final Map<PlacementGroupId, ChunkStateMachine> served = new HashMap<>();
     // Which Raft group is which, as far as this node knows. Guarded by this.
     private final ServedByMap servedByMap = new ServedByMap();
 
@@ -58,7 +56,7 @@ public final class HostedGroups implements AutoCloseable {
             UUID metaGroupId,
             Map<UUID, HostedDir> dirs,
             ChunkService chunks,
-            Repairs repairs,
+            NodeRepairs repairs,
             LayerReaper reaper,
             Executor disk) {
         this.metaGroupId = metaGroupId;
@@ -96,15 +94,11 @@ public final class HostedGroups implements AutoCloseable {
         return new HostedGroups(metaGroupId, dirs, chunks, around.repairs(), reaper, disk);
     }
 
-    /** This node's replica of the meta group. */
+    /** This node's replica of the meta group; of two, the one that leads. */
     public Optional<ReplicatedLog<MetaReply>> metaLog() {
-        for (HostedDir dir : dirs.values()) {
-            Optional<ReplicatedLog<MetaReply>> log = dir.host().log(metaGroupId);
-            if (log.isPresent()) {
-                return log;
-            }
-        }
-        return Optional.empty();
+        return dirs.values().stream()
+                .flatMap(dir -> dir.host().<MetaReply>log(metaGroupId).stream())
+                .reduce((one, other) -> other.leads() ? other : one);
     }
 
     /** The read leases of a data dir of this node. */
@@ -146,8 +140,11 @@ public final class HostedGroups implements AutoCloseable {
                                         reports.add(
                                                 NodeHeartbeat.ReplicaReport.of(
                                                                 dir.id(), log.status())
-                                                        .with(repairs.damageOf(group))
-                                                        .withUnmerged(reaper.waitingBytes(group))));
+                                                        .with(repairs.of(dir.id()).damageOf(group))
+                                                        .withUnmerged(
+                                                                log.leads()
+                                                                        ? reaper.waitingBytes(group)
+                                                                        : 0)));
             }
             dir.host()
                     .lostGroups()
@@ -165,7 +162,7 @@ public final class HostedGroups implements AutoCloseable {
      * The state of an outvoted replica is of another history: the next one must not begin with it.
      */
     private NodeHeartbeat.Damage damageOfLost(HostedDir dir, UUID group, String because) {
-        NodeHeartbeat.Damage damage = repairs.damageOf(group);
+        NodeHeartbeat.Damage damage = repairs.of(dir.id()).damageOf(group);
         return dir.host().outvotedGroups().containsKey(group)
                 ? damage.beyondRepair(because)
                 : damage;
@@ -216,8 +213,9 @@ public final class HostedGroups implements AutoCloseable {
     }
 
     /** The replica of a placement group here, to be repaired or to repair others. */
-    Optional<Repairs.Held> find(UUID raftGroupId) {
-        for (HostedDir dir : dirs.values()) {
+    Optional<Repairs.Held> repairable(UUID dataDir, UUID raftGroupId) {
+        HostedDir dir = dirs.get(dataDir);
+        if (dir != null) {
             Optional<ReplicatedLog<ChunkReply>> log = dir.host().log(raftGroupId);
             Optional<ChunkStateMachine> machine = dir.chunkMachine(raftGroupId);
             if (log.isPresent() && machine.isPresent()) {
@@ -277,7 +275,7 @@ public final class HostedGroups implements AutoCloseable {
         stopServing(id, dir.chunkMachine(replaced));
         return dir.host()
                 .succeed(replaced, raftGroupId, self)
-                .thenRun(() -> repairs.forget(replaced));
+                .thenRun(() -> repairs.of(dir.id()).forget(replaced));
     }
 
     /** Changes the members of a group that one of this node's dirs leads. */
@@ -310,12 +308,14 @@ public final class HostedGroups implements AutoCloseable {
     }
 
     private void serveWhatMayBe() {
-        for (Map.Entry<PlacementGroupId, ChunkStateMachine> each : Map.copyOf(served).entrySet()) {
-            if (servedByMap.isReplaced(each.getKey(), each.getValue().groupId())) {
-                stopServing(each.getKey(), Optional.of(each.getValue()));
-                LOG.warn("{} is another Raft group now: not served from here", each.getKey());
-            }
-        }
+        chunks.stopIf(
+                (dataDir, id, machine) -> {
+                    boolean replaced = servedByMap.isReplaced(id, machine.groupId());
+                    if (replaced) {
+                        LOG.warn("{} is another Raft group now: not served from here", id);
+                    }
+                    return replaced;
+                });
         for (PlacementGroup group : servedByMap.groups()) {
             for (Replica replica : group.replicaSet().holders()) {
                 HostedDir dir = dirs.get(replica.dataDir());
@@ -336,16 +336,11 @@ public final class HostedGroups implements AutoCloseable {
         }
         Optional<ReplicatedLog<ChunkReply>> log = dir.host().log(raftGroupId);
         Optional<ChunkStateMachine> machine = dir.chunkMachine(raftGroupId);
-        if (log.isPresent() && machine.isPresent() && served.get(id) != machine.get()) {
-            chunks.serve(id, log.get(), machine.get());
-            served.put(id, machine.get());
+        if (log.isPresent()
+                && machine.isPresent()
+                && chunks.serve(dir.id(), id, log.get(), machine.get())) {
             LOG.info("serving {} from data dir {}", id, dir.id());
         }
-    }
-
-    /** The state of a group that is served here. */
-    synchronized Optional<ChunkStateMachine> machine(PlacementGroupId id) {
-        return Optional.ofNullable(served.get(id));
     }
 
     /**
@@ -371,7 +366,7 @@ public final class HostedGroups implements AutoCloseable {
                         })
                 .thenRunAsync(
                         () -> {
-                            repairs.forget(raftGroupId);
+                            repairs.of(dir.id()).forget(raftGroupId);
                             dir.drop(raftGroupId);
                         },
                         disk);
@@ -380,10 +375,10 @@ public final class HostedGroups implements AutoCloseable {
     /** Another data dir of this node may serve the group by now. */
     private synchronized void stopServing(
             PlacementGroupId group, Optional<ChunkStateMachine> machine) {
-        if (machine.isPresent() && served.get(group) == machine.get()) {
-            served.remove(group);
-            chunks.stop(group);
-        }
+        machine.ifPresent(
+                ended ->
+                        chunks.stopIf(
+                                (dataDir, id, served) -> id.equals(group) && served == ended));
     }
 
     CompletableFuture<Void> transfer(UUID dataDir, UUID raftGroupId, UUID to) {

@@ -153,8 +153,8 @@ final class MetaServices implements MetadataStateMachine.Listener {
     }
 
     @Override
-    public void reached(MetaState state) {
-        meta.reached(state);
+    public void reached(MetaState state, long index) {
+        meta.reached(state, index);
         Keyring keyring = links.security().keyring();
         if (state.security()
                 .filter(known -> known.trust().version() > keyring.trustVersion())

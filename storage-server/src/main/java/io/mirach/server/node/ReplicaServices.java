@@ -10,6 +10,7 @@ import io.mirach.server.cluster.VolumeHeads;
 import io.mirach.server.maintenance.BackfillSource;
 import io.mirach.server.maintenance.Backfills;
 import io.mirach.server.maintenance.Digests;
+import io.mirach.server.maintenance.NodeRepairs;
 import io.mirach.server.maintenance.Repairs;
 import io.mirach.server.metadata.MetadataStateMachine;
 import io.mirach.server.store.StoreMemory;
@@ -37,7 +38,7 @@ final class ReplicaServices {
     private final PeerRoom peerRoom = new PeerRoom(System::nanoTime);
     private final VolumeHeads heads;
     private final ChunkService chunks;
-    private final Repairs repairs;
+    private final NodeRepairs repairs;
     private final Backfills backfills;
     private final Digests digests;
     // Its state machines call back while it opens.
@@ -50,15 +51,8 @@ final class ReplicaServices {
         this.threads = threads;
         this.metrics = metrics;
         this.heads = new VolumeHeads(links.map(), links.addresses(), links.connections()::request);
-        this.repairs =
-                new Repairs(
-                        group -> groups.flatMap(hosted -> hosted.find(group)),
-                        links.connections()::request,
-                        links::addressOfDataDir,
-                        ByteBufAllocator.DEFAULT);
-        this.chunks =
-                new ChunkService(
-                        config.chunks(), peerRoom, heads, repairs, ByteBufAllocator.DEFAULT);
+        this.repairs = new NodeRepairs(this::repairsOf);
+        this.chunks = new ChunkService(config.chunks(), peerRoom, heads, ByteBufAllocator.DEFAULT);
         this.backfills =
                 new Backfills(
                         links.connections(),
@@ -68,7 +62,7 @@ final class ReplicaServices {
         this.digests =
                 new Digests(
                         this::appliedIndex,
-                        repairs,
+                        repairs::of,
                         new Digests.Pace(
                                 config.replication().scrubBytesPerSecond(),
                                 config.replication().backfillBytesPerSecond()),
@@ -132,11 +126,11 @@ final class ReplicaServices {
         handlers.putAll(chunks.handlers(metrics.volumes(links.map(), heads, threads.map)));
         handlers.putAll(new NodeAgent(hosted).handlers());
         handlers.putAll(
-                new StoredCounts(hosted::machine, threads.count, System::nanoTime).handlers());
+                new StoredCounts(chunks::machine, threads.count, System::nanoTime).handlers());
         BackfillSource source =
                 new BackfillSource(
                         hosted::find,
-                        repairs,
+                        repairs::of,
                         threads.backfill,
                         System::nanoTime,
                         ByteBufAllocator.DEFAULT);
@@ -152,6 +146,14 @@ final class ReplicaServices {
         return LeaseChannel.handlers(
                 this::readLease,
                 dataDir -> hosted.room(dataDir) == Room.LOW,
+                ByteBufAllocator.DEFAULT);
+    }
+
+    private Repairs repairsOf(UUID dataDir) {
+        return new Repairs(
+                group -> groups.flatMap(hosted -> hosted.repairable(dataDir, group)),
+                links.connections()::request,
+                links::addressOfDataDir,
                 ByteBufAllocator.DEFAULT);
     }
 

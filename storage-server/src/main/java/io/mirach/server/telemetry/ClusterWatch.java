@@ -35,11 +35,13 @@ public final class ClusterWatch {
     // A node that has come back is contacted over Raft within a few seconds.
     private static final long NO_CONTACT_MS = 10_000;
 
+    private record Held(UUID dataDir, UUID raftGroupId) {}
+
     private final LongSupplier nanoTime;
     // Guarded by this.
     private final Map<String, Long> downSinceNanos = new HashMap<>();
     private final Map<String, Long> unheardSinceNanos = new HashMap<>();
-    private final Map<UUID, Long> ledTerms = new HashMap<>();
+    private final Map<Held, Long> ledTerms = new HashMap<>();
     private final Map<String, Long> noContactSinceNanos = new HashMap<>();
     private final Set<String> reportedNoContact = new HashSet<>();
     private Optional<String> metaLeader = Optional.empty();
@@ -119,17 +121,18 @@ public final class ClusterWatch {
     /** How this node's replicas are. */
     public synchronized void replicas(
             List<NodeHeartbeat.ReplicaReport> reports, ClusterImage image) {
-        Set<UUID> present = new HashSet<>();
+        Set<Held> present = new HashSet<>();
         for (NodeHeartbeat.ReplicaReport report : reports) {
             ReplicaStatus status = report.status();
-            present.add(status.groupId());
+            Held held = new Held(report.dataDir(), status.groupId());
+            present.add(held);
             if (status.role() == ReplicaStatus.Role.LEADER) {
-                Long before = ledTerms.put(status.groupId(), status.term());
+                Long before = ledTerms.put(held, status.term());
                 if (before == null || before != status.term()) {
                     LOG.info("leads {} in term {}", name(status.groupId(), image), status.term());
                 }
             } else if (status.role() != ReplicaStatus.Role.CLOSED
-                    && ledTerms.remove(status.groupId()) != null) {
+                    && ledTerms.remove(held) != null) {
                 LOG.info(
                         "leads {} no longer; term {} is led by {}",
                         name(status.groupId(), image),

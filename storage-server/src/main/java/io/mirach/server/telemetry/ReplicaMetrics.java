@@ -137,15 +137,18 @@ public final class ReplicaMetrics {
 
     private void reports(
             String name, String help, ToLongFunction<NodeHeartbeat.ReplicaReport> value) {
-        for (NodeHeartbeat.ReplicaReport replica : seen.replicas()) {
-            UUID group = replica.status().groupId();
-            look.add(
-                    name,
-                    help,
-                    value.applyAsLong(replica),
-                    "group",
-                    groupNames.getOrDefault(group, group.toString()));
-        }
+        // One series for a group, also while it has two replicas here.
+        Map<UUID, Long> highest = new HashMap<>();
+        seen.replicas()
+                .forEach(r -> highest.merge(r.status().groupId(), value.applyAsLong(r), Math::max));
+        highest.forEach(
+                (group, shown) ->
+                        look.add(
+                                name,
+                                help,
+                                shown,
+                                "group",
+                                groupNames.getOrDefault(group, group.toString())));
     }
 
     /** Of every replica; 0 for those that are not being brought up. */

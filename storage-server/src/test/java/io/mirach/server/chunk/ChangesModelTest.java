@@ -140,7 +140,6 @@ class ChangesModelTest {
                         new ChunkServiceConfig(1 << 20, 1 << 20, 1, 100, 4),
                         new PeerRoom(() -> 0),
                         (volume, layer) -> CompletableFuture.completedFuture(Optional.empty()),
-                        replica.damage,
                         ByteBufAllocator.DEFAULT);
         try {
             serve();
@@ -161,7 +160,7 @@ class ChangesModelTest {
     }
 
     private void serve() {
-        service.serve(PG, new DirectLog(replica.machine), replica.machine);
+        service.serve(Replica.DIR, PG, new DirectLog(replica.machine), replica.machine);
     }
 
     private void change() {

@@ -267,8 +267,33 @@ class ChunkServiceTest {
     }
 
     @Test
+    void ofTwoReplicasOfAGroupTheOneThatLeadsAnswers(@TempDir Path otherDisk) {
+        UUID otherDir = new UUID(8, 9);
+        RefusedException follows =
+                new RefusedException(RefusedException.Reason.NOT_LEADER, Optional.empty());
+        try (ServedVolume other =
+                new ServedVolume(
+                        otherDisk,
+                        () -> 0,
+                        head -> CompletableFuture.completedFuture(Optional.empty()))) {
+            other.log.refuse(follows);
+            assertThat(service.serve(otherDir, PG, other.log, other.replica.machine)).isTrue();
+            assertThat(service.serve(Replica.DIR, PG, log, replica.machine)).isFalse();
+            await(service.write(anyWrite(1)));
+
+            log.refuse(follows);
+            assertThat(failure(service.write(anyWrite(2)))).isEqualTo(ErrorCode.NOT_LEADER);
+            other.log.refuse(null);
+            await(service.write(anyWrite(2)));
+
+            service.stopIf((dataDir, id, machine) -> dataDir.equals(Replica.DIR));
+            await(service.write(anyWrite(3)));
+        }
+    }
+
+    @Test
     void groupThatIsNotServedIsUnknown() {
-        service.stop(PG);
+        service.stopIf((dataDir, id, machine) -> id.equals(PG));
         assertThat(failure(service.write(anyWrite(1))))
                 .isEqualTo(ErrorCode.NO_SUCH_PLACEMENT_GROUP);
         assertThat(failure(service.read(readRequest(0, 1))))

@@ -242,7 +242,7 @@ class DigestTest {
     private Digests digests(long bytesPerSecond) {
         return new Digests(
                 (dir, group) -> OptionalLong.of(99),
-                damage,
+                dir -> damage,
                 new Digests.Pace(bytesPerSecond, FAST),
                 ByteBufAllocator.DEFAULT);
     }

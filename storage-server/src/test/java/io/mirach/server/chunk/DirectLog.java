@@ -105,7 +105,8 @@ final class DirectLog implements ReplicatedLog<ChunkReply> {
 
     @Override
     public boolean leads() {
-        return true;
+        return !(refusal instanceof RefusedException refused
+                && refused.reason() == RefusedException.Reason.NOT_LEADER);
     }
 
     @Override

@@ -63,7 +63,6 @@ class LayerReaperTest {
                         new ChunkServiceConfig(1 << 20, 1 << 20, 1, 100, 4),
                         new PeerRoom(() -> 0),
                         (volume, head) -> CompletableFuture.completedFuture(Optional.empty()),
-                        replica.damage,
                         ByteBufAllocator.DEFAULT);
         apply(Commands.open(VOLUME, HEAD));
         apply(Commands.admit(VOLUME, 1, EPOCH));
@@ -91,7 +90,7 @@ class LayerReaperTest {
     }
 
     private void reap() {
-        service.serve(PG, new DirectLog(replica.machine), replica.machine);
+        service.serve(Replica.DIR, PG, new DirectLog(replica.machine), replica.machine);
         reaper.start();
     }
 
@@ -266,7 +265,7 @@ class LayerReaperTest {
         // Before it is read as a snapshot.
         apply(Commands.seal(HEAD, SECOND, HEAD.value()));
         DirectLog log = new DirectLog(replica.machine);
-        service.serve(PG, log, replica.machine);
+        service.serve(Replica.DIR, PG, log, replica.machine);
         reaper.start();
         AtomicBoolean over = new AtomicBoolean();
         List<CompletableFuture<Integer>> readers =

@@ -150,9 +150,8 @@ class LayerRequestsTest {
                         CONFIG,
                         served.peerRoom,
                         (volume, head) -> CompletableFuture.completedFuture(Optional.empty()),
-                        served.replica.damage,
                         allocator)) {
-            interrupted.serve(PG, log, served.replica.machine);
+            interrupted.serve(Replica.DIR, PG, log, served.replica.machine);
             allocator.next(() -> log.propose(Commands.seal(HEAD, next, 100)).join());
             assertThat(failure(interrupted.read(readRequest(0, 1))))
                     .isEqualTo(ErrorCode.STALE_LAYER);

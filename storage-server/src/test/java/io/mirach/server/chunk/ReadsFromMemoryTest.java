@@ -39,11 +39,10 @@ class ReadsFromMemoryTest {
                         new ChunkServiceConfig(1 << 20, 1 << 20, 1, 100, 0),
                         served.peerRoom,
                         (volume, head) -> CompletableFuture.completedFuture(Optional.empty()),
-                        served.replica.damage,
                         ByteBufAllocator.DEFAULT);
         // Its threads have ended, so whatever is handed over to them fails.
         withoutReaders.close();
-        withoutReaders.serve(Commands.PG, served.log, served.replica.machine);
+        withoutReaders.serve(Replica.DIR, Commands.PG, served.log, served.replica.machine);
     }
 
     @AfterEach

@@ -20,6 +20,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /** A replica with its log, driven by a test: it can crash and replay. */
 final class Replica implements AutoCloseable {
     static final UUID GROUP = new UUID(7, 7);
+    static final UUID DIR = new UUID(8, 8);
 
     /** A digest that the log ordered; the test closes the state. */
     record Ordered(long id, StateExport state) {}

@@ -54,9 +54,8 @@ final class ServedVolume implements AutoCloseable {
                         CONFIG,
                         peerRoom,
                         (volume, head) -> newHeads.apply(head),
-                        replica.damage,
                         ByteBufAllocator.DEFAULT);
-        service.serve(PG, log, replica.machine);
+        service.serve(Replica.DIR, PG, log, replica.machine);
         await(
                 service.order(
                         new GroupOrder.OpenVolume(

@@ -74,7 +74,7 @@ class NativeRightsTest {
                     .handlers((caller, action, code) -> noted.add(action));
 
     private void reached(MetaState state) {
-        meta.reached(state);
+        meta.reached(state, 0);
         map.publish(state.image().orElseThrow());
     }
 

@@ -73,7 +73,7 @@ class ReturningLeaderTest {
         log.log(new LevelCommand.Raising(1, dirs)).orThrow();
         log.log(new LevelCommand.Raised(1, dirs)).orThrow();
         log.logged.clear();
-        meta.reached(log.state());
+        meta.reached(log.state(), 0);
         meta.begun(log.term);
         beat(known).join();
         nanos += Duration.ofMinutes(1).toNanos();

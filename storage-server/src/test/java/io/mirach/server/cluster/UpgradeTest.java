@@ -65,7 +65,7 @@ class UpgradeTest {
                     new AttachmentTerms(Duration.ofSeconds(30), () -> nanos));
 
     private void publish(MetaState state) {
-        meta.reached(state);
+        meta.reached(state, 0);
         map.publish(state.image().orElseThrow());
     }
 

@@ -69,7 +69,7 @@ class MetaLeaderTest {
                     .as(Caller.anyone(""), "POST");
 
     private void applied(MetaState state) {
-        meta.reached(state);
+        meta.reached(state, 0);
         map.publish(state.image().orElseThrow());
     }
 
