@@ -13,6 +13,8 @@ import io.mirach.server.store.ChunkBatch;
 import io.mirach.server.store.ChunkStore;
 import io.mirach.server.store.ChunkStores;
 import io.mirach.server.store.copy.BlockCopy;
+import io.mirach.server.store.copy.CopyReceiver;
+import io.mirach.server.store.copy.CopySource;
 import io.mirach.server.store.copy.StateExport;
 import io.mirach.server.store.failure.StoreException;
 import io.netty.buffer.ByteBuf;
@@ -21,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -210,7 +213,7 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
     }
 
     private void repairAwaited() {
-        if (stopped) {
+        if (stopped || isMixed()) {
             return;
         }
         long applied = appliedPosition().index();
@@ -272,20 +275,71 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
         return store.copy(layer, block);
     }
 
+    /** Whether a copy in place has begun and is not installed. Never blocks. */
+    public boolean isMixed() {
+        return store.inPlace().isMixed();
+    }
+
+    /** Asks the leader for the next round of a copy in place. Changes nothing. */
+    public byte[] copyRequest() {
+        return store.inPlace().progress().request();
+    }
+
+    /** Opens a round for another replica, see {@link CopySource}; for any thread. */
+    public CopySource giveCopy(byte[] request, long lastRoundBytes) {
+        return store.inPlace().give(request, lastRoundBytes);
+    }
+
+    /**
+     * Durably marks this replica as mixed, and begins a round, see {@link CopyReceiver}. After the
+     * last one, {@link #imported} has its position.
+     */
+    public CopyReceiver receiveCopy(byte[] opening, int pageBytes, Executor syncs) {
+        CopyReceiver receiver;
+        synchronized (applyLock) {
+            stores.discardImport(groupId);
+            receiver =
+                    store.inPlace()
+                            .receive(
+                                    opening,
+                                    pageBytes,
+                                    syncs,
+                                    e -> damageListener.recordsDamaged(groupId, e.getMessage()));
+        }
+        store.checkpoint();
+        return receiver;
+    }
+
+    /** Makes a mixed state usable for a recovery. Blocks may be missing from it. */
+    public void abandonCopy() {
+        synchronized (applyLock) {
+            if (isMixed()) {
+                GroupTables stored = GroupTables.of(store.tables());
+                store.inPlace().abandon(layer -> stored.layer(layer).map(stored::blocksPerExtent));
+                install();
+            }
+        }
+    }
+
     @Override
     public LogPosition logBase() {
-        return stores.importedAt(groupId);
+        return store.inPlace().base().orElseGet(() -> stores.importedAt(groupId));
     }
 
     @Override
     public Optional<LogPosition> imported() {
-        return stores.imported(groupId);
+        return isMixed() ? store.inPlace().finished() : stores.imported(groupId);
     }
 
     @Override
     public void install() {
         synchronized (applyLock) {
-            stores.install(groupId, store, this::use);
+            if (isMixed()) {
+                use(store);
+                store.inPlace().install();
+            } else {
+                stores.install(groupId, store, this::use);
+            }
             if (logOpened) {
                 // What was imported lies in no log.
                 store.opened(List.of());
@@ -353,6 +407,9 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
     }
 
     private void requireNext(LogPosition position) {
+        if (isMixed()) {
+            throw new IllegalStateException("a mixed replica cannot apply " + position);
+        }
         if (stopped) {
             throw new StateDamagedException("an entry before " + position + " is missing", null);
         }

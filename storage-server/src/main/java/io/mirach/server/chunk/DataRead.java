@@ -36,6 +36,7 @@ record DataRead(ReadTarget target, long firstBlock, int blockCount, ByteBufAlloc
     private Optional<ReadReply> checked(
             ChunkStateMachine machine,
             BiFunction<VolumeState, List<LayerId>, Optional<BlocksRead>> source) {
+        long token = TargetRead.copyToken(machine);
         GroupTables tables = machine.tables();
         VolumeState state = target.state(tables);
         List<LayerId> chain = target.chain(tables, state);
@@ -45,7 +46,8 @@ record DataRead(ReadTarget target, long firstBlock, int blockCount, ByteBufAlloc
             return Optional.empty();
         }
         BlocksRead blocks = found.get();
-        if (!target.isStill(chain, machine.tablesAfterRead())) {
+        if (!target.isStill(chain, machine.tablesAfterRead())
+                || TargetRead.wasCopiedTo(machine, token)) {
             blocks.data().release();
             return Optional.empty();
         }

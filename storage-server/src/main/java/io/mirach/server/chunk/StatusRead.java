@@ -23,6 +23,7 @@ record StatusRead(ReadTarget target, BlockStatusRequest request)
 
     @Override
     public Optional<BlockStatusReply> run(ChunkStateMachine machine) {
+        long token = TargetRead.copyToken(machine);
         GroupTables tables = machine.tables();
         VolumeState state = target.state(tables);
         List<LayerId> chain = target.chain(tables, state);
@@ -30,7 +31,9 @@ record StatusRead(ReadTarget target, BlockStatusRequest request)
         target.checkEnd(state, request.range().endBlock());
         BlockStatusReply reply = find(machine.store(), state, chain, baseChain);
         GroupTables now = machine.tablesAfterRead();
-        return target.isStill(chain, now) && baseChain(now).equals(baseChain)
+        return target.isStill(chain, now)
+                        && baseChain(now).equals(baseChain)
+                        && !TargetRead.wasCopiedTo(machine, token)
                 ? Optional.of(reply)
                 : Optional.empty();
     }

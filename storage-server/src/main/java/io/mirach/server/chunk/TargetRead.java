@@ -1,5 +1,7 @@
 package io.mirach.server.chunk;
 
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
 import java.util.Optional;
 
 /** What one request reads from a group's store, once the log allows it. */
@@ -20,6 +22,22 @@ interface TargetRead<R> {
                 return result.get();
             }
         }
+    }
+
+    /**
+     * To be taken before a read, for {@link #wasCopiedTo}. A read that a former leader began may be
+     * late enough to meet a copy in place, whose blocks do not fit the tables.
+     */
+    static long copyToken(ChunkStateMachine machine) {
+        long token = machine.store().inPlace().changes();
+        if (machine.isMixed()) {
+            throw new MirachException(ErrorCode.NOT_READY, "this replica is catching up");
+        }
+        return token;
+    }
+
+    static boolean wasCopiedTo(ChunkStateMachine machine, long token) {
+        return machine.store().inPlace().changes() != token;
     }
 
     /** As {@link #run}, but also empty rather than wait for a disk. */

@@ -1,5 +1,6 @@
 package io.mirach.server.node;
 
+import io.mirach.model.ClusterLevel;
 import io.mirach.raft.BackfillListener;
 import io.mirach.raft.CommandTimes;
 import io.mirach.raft.LogPosition;
@@ -20,6 +21,7 @@ import io.mirach.server.metadata.MetadataStateMachine;
 import io.mirach.server.store.ChunkStores;
 import io.mirach.server.store.MetaStore;
 import io.mirach.server.store.StoreMemory;
+import io.mirach.server.store.copy.ChangeJournal;
 import io.mirach.server.store.copy.StateExport;
 import io.mirach.server.store.copy.StateImport;
 import io.mirach.server.store.failure.StoreException;
@@ -83,6 +85,11 @@ final class HostedDir implements Backfills.Target, AutoCloseable {
         RaftHost.FailureListener failureListener =
                 (what, cause) -> around.failureListener().failed(what + " in " + dir.path(), cause);
         this.stores = ChunkStores.open(dir.storePath(), around.memory(), failureListener::failed);
+        stores.keepJournals(
+                () ->
+                        dir.identity().orElse(identity).level() >= ClusterLevel.CHECKS_AT_APPLY
+                                ? ChangeJournal.MAX_BYTES
+                                : 0);
         try {
             this.host =
                     RatisHost.start(

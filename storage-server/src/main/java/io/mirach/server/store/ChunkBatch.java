@@ -8,6 +8,7 @@ import io.mirach.model.VolumeId;
 import io.mirach.raft.LogPosition;
 import io.mirach.server.store.cache.CachedBlocks;
 import io.mirach.server.store.copy.BlockCopy;
+import io.mirach.server.store.copy.ChangeJournal;
 import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.format.AdmissionRecord;
 import io.mirach.server.store.format.BlockValue;
@@ -57,6 +58,7 @@ public final class ChunkBatch implements AutoCloseable {
     private final CachedBlocks cached;
     private final CachedExtents extents;
     private final DeferredWrites deferred;
+    private final ChangeJournal journal;
     // Empty once the entry is direct.
     private final List<Put> deferrable = new ArrayList<>();
     private boolean direct;
@@ -73,6 +75,7 @@ public final class ChunkBatch implements AutoCloseable {
             CachedBlocks cached,
             CachedExtents extents,
             DeferredWrites deferred,
+            ChangeJournal journal,
             ColumnFamilyHandle handle) {
         this.store = store;
         this.handle = handle;
@@ -80,6 +83,7 @@ public final class ChunkBatch implements AutoCloseable {
         this.cached = cached;
         this.extents = extents;
         this.deferred = deferred;
+        this.journal = journal;
     }
 
     /** Stores a block: 4096 bytes of {@code data} from {@code index}. */
@@ -97,6 +101,7 @@ public final class ChunkBatch implements AutoCloseable {
         ByteBuffer.wrap(whole).put(BlockValue.BLOCK).putInt(crc);
         data.getBytes(index, whole, BlockValue.HEADER_BYTES, Block.BYTES);
         deferrable.add(new Put(ChunkKeys.block(head.value(), block), whole));
+        journal.note(head.value(), block);
     }
 
     /** Stores what a damaged block became by a patch, marked so that it is never served. */
@@ -268,26 +273,50 @@ public final class ChunkBatch implements AutoCloseable {
 
     /** Deletes a layer with its blocks and extents; their space is freed after the commit. */
     public void deleteLayer(LayerId layer) {
-        deleteEmptiedLayer(layer);
+        emptyLayer(layer);
+        delete(ChunkKeys.layer(layer));
+    }
+
+    /** The same, but it stays in the table of layers. */
+    void emptyLayer(LayerId layer) {
+        deleteContent(layer);
         deletesLayers = true;
         reclaim(layer);
         reclaims = true;
     }
 
-    /** The same, of a layer of which only records are left: their space comes back by itself. */
+    /** Deletes a layer of which only records are left: their space comes back by itself. */
     public void deleteEmptiedLayer(LayerId layer) {
+        deleteContent(layer);
+        delete(ChunkKeys.layer(layer));
+    }
+
+    private void deleteContent(LayerId layer) {
         long id = layer.value();
         stripes().forget(id);
         cached.deleting(id);
         extents.deleting(id);
         deleteValues(layer, 0, -1L);
-        change(
-                () -> {
-                    batch.deleteRange(
-                            handle, ChunkKeys.loggedStripe(id, 0), ChunkKeys.loggedStripe(id, -1L));
-                    batch.deleteRange(handle, ChunkKeys.extent(id, 0), ChunkKeys.extent(id, -1L));
-                    batch.delete(handle, ChunkKeys.layer(layer));
-                });
+        deleteRange(ChunkKeys.loggedStripe(id, 0), ChunkKeys.loggedStripe(id, -1L));
+        deleteRange(ChunkKeys.extent(id, 0), ChunkKeys.extent(id, -1L));
+    }
+
+    void deleteExtent(LayerId layer, long extent) {
+        delete(ChunkKeys.extent(layer.value(), extent));
+        extents.changing(layer.value(), extent);
+    }
+
+    /** This and the next two tell no cache. */
+    void put(byte[] recordKey, byte[] encoded) {
+        change(() -> batch.put(handle, recordKey, encoded));
+    }
+
+    void delete(byte[] recordKey) {
+        change(() -> batch.delete(handle, recordKey));
+    }
+
+    void deleteRange(byte[] from, byte[] end) {
+        change(() -> batch.deleteRange(handle, from, end));
     }
 
     /** Blocks that this batch deletes are merged with others, or hidden by them. */
@@ -327,7 +356,7 @@ public final class ChunkBatch implements AutoCloseable {
     public void commitRepair() {
         change(() -> stripes.addTo(batch, handle));
         changingSealed(() -> store.commitRepair(batch));
-        stripes.committed();
+        committed();
     }
 
     /** Applies everything, together with the position of the entry that says so. */
@@ -339,7 +368,14 @@ public final class ChunkBatch implements AutoCloseable {
         }
         change(() -> stripes.addTo(batch, handle));
         change(() -> batch.put(handle, ChunkKeys.position(), GroupPosition.encode(position)));
+        journal.commit(position.index());
+        change(() -> journal.addTo(batch, handle));
         changingSealed(() -> store.commit(batch, position));
+        journal.written();
+        committed();
+    }
+
+    private void committed() {
         stripes.committed();
         store.deleted().blocks(deletedBlocks);
         if (reclaims) {
@@ -358,6 +394,7 @@ public final class ChunkBatch implements AutoCloseable {
             stripes.end();
         }
         cached.end();
+        journal.end();
         deferrable.clear();
         direct = false;
         reclaims = false;
@@ -403,6 +440,7 @@ public final class ChunkBatch implements AutoCloseable {
     private void replace(LayerId layer, long block, LoggedBlock place) {
         stripes().setPlace(layer.value(), block, place);
         cached.changing(layer.value(), block);
+        journal.note(layer.value(), block);
     }
 
     private LoggedStripes stripes() {

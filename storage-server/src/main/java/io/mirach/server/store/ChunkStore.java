@@ -12,6 +12,7 @@ import io.mirach.raft.LogSegment;
 import io.mirach.server.store.cache.CachedBlocks;
 import io.mirach.server.store.copy.BlockCopies;
 import io.mirach.server.store.copy.BlockCopy;
+import io.mirach.server.store.copy.ChangeJournal;
 import io.mirach.server.store.copy.StateExport;
 import io.mirach.server.store.failure.DamagedBlockException;
 import io.mirach.server.store.failure.StoreException;
@@ -55,6 +56,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongSupplier;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.TableProperties;
 import org.rocksdb.WriteBatch;
@@ -67,10 +69,10 @@ import org.slf4j.LoggerFactory;
  * #durablePosition} or at a later commit, whole.
  *
  * <p>Threading: {@link #begin} waits until the batch before is closed, by the thread that began it;
- * {@link #checkpoint} by one thread at a time, also during a commit; {@link #readForPatch} by who
- * holds the batch; reads by any thread. Scans, copies and exports may wait for the batch under way;
- * {@link #read} never does. Every method may block on the disk, and throws {@link StoreException}
- * if the store failed.
+ * {@link #checkpoint} by any thread, also during a commit; {@link #readForPatch} by who holds the
+ * batch; reads by any thread. Scans, copies and exports may wait for the batch under way; {@link
+ * #read} never does. Every method may block on the disk, and throws {@link StoreException} if the
+ * store failed.
  */
 public final class ChunkStore implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ChunkStore.class);
@@ -88,6 +90,7 @@ public final class ChunkStore implements AutoCloseable {
     private final RecordReader records;
     private final ChainReader reader;
     private final BlockCopies copies;
+    private final InPlaceCopy inPlace;
     private final DeletedBlocks deleted;
     private final LoggedStripes stripes;
     // Held from a batch's beginning to its close. Fair: who moves blocks gets his turn beside a
@@ -104,7 +107,8 @@ public final class ChunkStore implements AutoCloseable {
             StripeRecords stripeRecords,
             SpaceReclaimer reclaimer,
             FreeSpace freeSpace,
-            StoreMemory memory) {
+            StoreMemory memory,
+            LongSupplier journalBytes) {
         this.memory = memory;
         this.family = family;
         this.freeSpace = freeSpace;
@@ -118,6 +122,8 @@ public final class ChunkStore implements AutoCloseable {
         this.cleaner =
                 new SegmentCleaner(
                         family, files, segments, stripes, this::moveFromLog, reclaimer, freeSpace);
+        var journal = new ChangeJournal(family, position.applied().index(), journalBytes);
+        this.inPlace = new InPlaceCopy(this, family, position, segments, cleaner, journal);
         this.records = new RecordReader(family, recent);
         CachedBlocks cached = new CachedBlocks(memory.readCache());
         CachedExtents extents = new CachedExtents(cached, VIEWS_KEPT);
@@ -127,8 +133,9 @@ public final class ChunkStore implements AutoCloseable {
         // The batch uses it only while the column family is open.
         ColumnFamilyHandle handle = family.call("begin", (db, open) -> open);
         var deferred =
-                new DeferredWrites(family, handle, position, stripes, cached, extents, recent);
-        this.batch = new ChunkBatch(this, stripes, cached, extents, deferred, handle);
+                new DeferredWrites(
+                        family, handle, position, stripes, cached, extents, recent, journal);
+        this.batch = new ChunkBatch(this, stripes, cached, extents, deferred, journal, handle);
         this.deleted = new DeletedBlocks(family, reclaimer, freeSpace, garbage, cleaner);
         memory.storeOpened();
         family.beforeClose(this::beforeClose);
@@ -155,7 +162,7 @@ public final class ChunkStore implements AutoCloseable {
     }
 
     /** The same with another way to make links to segments durable. */
-    LogPosition checkpoint(Runnable links) {
+    synchronized LogPosition checkpoint(Runnable links) {
         LogPosition durable =
                 cleaner.aroundFlush(
                         () ->
@@ -239,7 +246,7 @@ public final class ChunkStore implements AutoCloseable {
     /**
      * For whoever reads RocksDB alone: it has all that was committed before. May wait for a batch.
      */
-    private void drain() {
+    void drain() {
         if (recent.isEmpty()) {
             return;
         }
@@ -432,6 +439,10 @@ public final class ChunkStore implements AutoCloseable {
             LayerId lower, LayerId upper, int blocksPerExtent, long fromExtent, int maxRecords) {
         drain();
         return LayerOverlap.of(family, lower, upper, blocksPerExtent, fromExtent, maxRecords);
+    }
+
+    public InPlaceCopy inPlace() {
+        return inPlace;
     }
 
     /** The state as it is now, to be read by another replica. */

@@ -29,6 +29,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.FlushOptions;
@@ -63,6 +64,7 @@ public final class ChunkStores implements AutoCloseable {
     private final UnreadableFamilies unreadable;
     private final BackgroundFailures failures;
     private final StoreMemory memory;
+    private volatile LongSupplier journalBytes = () -> 0;
     // Under this.
     private GroupFamilies families;
     private final Map<UUID, StateImport> imports = new HashMap<>();
@@ -144,6 +146,14 @@ public final class ChunkStores implements AutoCloseable {
         }
     }
 
+    /**
+     * Sets the size of the change journals of stores that are opened from now on. While it is 0,
+     * none is begun, and each entry asks again: it must not block.
+     */
+    public void keepJournals(LongSupplier maxBytes) {
+        journalBytes = maxBytes;
+    }
+
     /** How much room there is on the disk; never blocks. */
     public Room room() {
         return freeSpace.room();
@@ -173,7 +183,8 @@ public final class ChunkStores implements AutoCloseable {
                 throw new StoreException(
                         dir + " has large writes that only an unreleased build can read");
             }
-            return new ChunkStore(family, segments, stripeRecords, reclaimer, freeSpace, memory);
+            return new ChunkStore(
+                    family, segments, stripeRecords, reclaimer, freeSpace, memory, journalBytes);
         } catch (RuntimeException e) {
             family.close();
             throw e;
@@ -277,6 +288,7 @@ public final class ChunkStores implements AutoCloseable {
         }
         LogPosition position;
         try (ChunkStore store = chunkStore(from)) {
+            store.inPlace().handOver();
             store.admitNobody();
             position = store.durablePosition();
         }

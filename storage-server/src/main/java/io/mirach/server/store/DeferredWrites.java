@@ -2,6 +2,7 @@ package io.mirach.server.store;
 
 import io.mirach.raft.LogPosition;
 import io.mirach.server.store.cache.CachedBlocks;
+import io.mirach.server.store.copy.ChangeJournal;
 import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.format.BlockValue;
 import io.mirach.server.store.format.ChunkKeys;
@@ -30,6 +31,7 @@ final class DeferredWrites {
     private final CachedBlocks cached;
     private final CachedExtents extents;
     private final RecentWrites recent;
+    private final ChangeJournal journal;
     private final ByteBuffer key = ByteBuffer.allocateDirect(64);
     // Holds a block, and any extent record or window.
     private final ByteBuffer value = ByteBuffer.allocateDirect(BlockValue.BYTES);
@@ -41,7 +43,8 @@ final class DeferredWrites {
             LoggedStripes stripes,
             CachedBlocks cached,
             CachedExtents extents,
-            RecentWrites recent) {
+            RecentWrites recent,
+            ChangeJournal journal) {
         this.family = family;
         this.handle = handle;
         this.position = position;
@@ -49,6 +52,7 @@ final class DeferredWrites {
         this.cached = cached;
         this.extents = extents;
         this.recent = recent;
+        this.journal = journal;
     }
 
     /** Applies an entry, whole or not at all. */
@@ -63,6 +67,7 @@ final class DeferredWrites {
             bytes += put.key().length + put.value().length;
         }
         position.commit(() -> recent.add(entry), newPosition, bytes);
+        journal.commit(newPosition.index());
     }
 
     boolean isEmpty() {
@@ -82,7 +87,9 @@ final class DeferredWrites {
             batch.put(handle, ChunkKeys.position(), GroupPosition.encode(position.applied()));
             addTo(batch, recent.beginDrain());
             stripes.addTo(batch, handle);
+            journal.addTo(batch, handle);
             family.write(batch);
+            journal.written();
             stripes.committed();
             recent.clear();
         } catch (RocksDBException e) {

@@ -146,6 +146,16 @@ final class LayerRun implements AutoCloseable {
         }
     }
 
+    /** Shrinks a volume, and gives it its size back. */
+    void cut(Guest guest) {
+        int end = Block.BYTES * (1 + random.nextInt(SIZE_BYTES / Block.BYTES - 1));
+        for (int size : new int[] {end, SIZE_BYTES}) {
+            var order = new GroupOrder.ResizeVolume(Commands.PG, guest.volume, nextId++, size);
+            assertThat(apply(Commands.order(order))).isEqualTo(ErrorCode.OK);
+        }
+        guest.model.zero(end, SIZE_BYTES - end);
+    }
+
     void seal(Guest guest) {
         if (guest.snapshots.size() == MAX_SNAPSHOTS) {
             forget(guest);
@@ -323,7 +333,7 @@ final class LayerRun implements AutoCloseable {
         assertThat(digest(replica)).isEqualTo(digest(first));
     }
 
-    private static String digest(Replica replica) {
+    static String digest(Replica replica) {
         try (StateExport state = replica.machine.export()) {
             return StateDigests.of(state);
         }

@@ -31,6 +31,7 @@ final class Replica implements AutoCloseable {
     final RecordedDamage damage = new RecordedDamage();
     final List<Ordered> digestsOrdered = new ArrayList<>();
     final AtomicLong usableBytes = new AtomicLong(Long.MAX_VALUE);
+    final AtomicLong journalBytes = new AtomicLong();
     ChunkStateMachine machine;
 
     /** What happens after the stores have been opened, while the log is verified. */
@@ -51,6 +52,7 @@ final class Replica implements AutoCloseable {
 
     void openStores() {
         stores = StoreConfigs.onDisk(dir, memory, usableBytes::get);
+        stores.keepJournals(journalBytes::get);
         machine =
                 new ChunkStateMachine(
                         GROUP,

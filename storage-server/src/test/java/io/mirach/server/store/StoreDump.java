@@ -66,6 +66,8 @@ public final class StoreDump {
                     blocks(key, iterator.value(), segments, dump);
                 } else if (!ChunkKeys.isRecord(key, ChunkKeys.LOGGED_RUN)
                         && !ChunkKeys.isRecord(key, ChunkKeys.IMPORT)
+                        && !ChunkKeys.isRecord(key, ChunkKeys.COPY)
+                        && !ChunkKeys.isRecord(key, ChunkKeys.JOURNAL)
                         && !ChunkKeys.isRecord(key, ChunkKeys.RECLAIM)) {
                     put(dump, key, iterator.value());
                 }

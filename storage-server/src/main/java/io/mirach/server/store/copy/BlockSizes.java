@@ -25,8 +25,10 @@ final class BlockSizes {
         this.byLayer = byLayer;
     }
 
+    /** Fails for a mixed state, whose tables do not describe its blocks. */
     static BlockSizes read(RocksDB db, ColumnFamilyHandle handle, ReadOptions options)
             throws RocksDBException {
+        CopyRecord.requireUnmixed(db, handle, options);
         Map<VolumeId, Integer> byVolume = new HashMap<>();
         Map<Long, Integer> byLayer = new HashMap<>();
         try (RocksIterator iterator = db.newIterator(handle, options)) {

@@ -37,6 +37,19 @@ public final class Bitmap {
         this.bits = new BitSet(size);
     }
 
+    /** Of a copy of {@code bits}, which are all below {@code size}. */
+    public static Bitmap of(BitSet bits, int size) {
+        Objects.checkFromToIndex(0, bits.length(), size);
+        Bitmap bitmap = new Bitmap(size);
+        bitmap.bits.or(bits);
+        return bitmap;
+    }
+
+    /** A copy of the bits. */
+    public BitSet toBitSet() {
+        return bits.get(0, size);
+    }
+
     /** How many bits there are, set or not. */
     public int size() {
         return size;
@@ -103,7 +116,7 @@ public final class Bitmap {
         bits.or(other.bits);
     }
 
-    void encode(ByteBuf out) {
+    public void encode(ByteBuf out) {
         int first = nextSet(0);
         if (first == size) {
             out.writeByte(FORM_NONE);
@@ -144,7 +157,7 @@ public final class Bitmap {
     }
 
     /** Reads a bitmap; StoreException if the bytes are none. */
-    static Bitmap decode(ByteBuf in, int size) {
+    public static Bitmap decode(ByteBuf in, int size) {
         Bitmap bitmap = new Bitmap(size);
         int form = in.readUnsignedByte();
         switch (form) {

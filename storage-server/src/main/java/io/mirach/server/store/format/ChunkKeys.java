@@ -20,6 +20,8 @@ import java.util.Arrays;
  *   5  u64 volume                      {@link AdmissionRecord}
  *   6  u64 volume, u64 epoch, u8 slot  {@link WriteWindow}
  *   7  u64 layer, u64 extent           {@link ExtentRecord}
+ *   121                                {@code CopyRecord}; this replica's own, not replicated
+ *   122 u64 offset                     {@code ChangeJournal}; this replica's own, not replicated
  *   123 u64 layer, u64 stripe          {@link LoggedStripe}; this replica's own, not replicated
  *   124 u64 segment, u32 offset        blocks that lie in the Raft log: u64 layer, u64 first block,
  *                                      u32 blocks; this replica's own, not replicated
@@ -36,6 +38,8 @@ public final class ChunkKeys {
     public static final byte ADMISSION = 5;
     public static final byte WINDOW = 6;
     public static final byte EXTENT = 7;
+    public static final byte COPY = 121;
+    public static final byte JOURNAL = 122;
     public static final byte LOGGED_STRIPE = 123;
     public static final byte LOGGED_RUN = 124;
     public static final byte OLD_LOGGED_RUN = 125;
@@ -113,6 +117,14 @@ public final class ChunkKeys {
 
     public static byte[] loggedRun(long segment, long offset) {
         return record(LOGGED_RUN, 12).putLong(segment).putInt((int) offset).array();
+    }
+
+    public static byte[] copying() {
+        return record(COPY, 0).array();
+    }
+
+    public static byte[] journal(long offset) {
+        return record(JOURNAL, 8).putLong(offset).array();
     }
 
     public static byte[] importing() {

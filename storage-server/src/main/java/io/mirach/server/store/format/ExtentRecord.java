@@ -55,6 +55,10 @@ public final class ExtentRecord {
         return lastChangedIndex;
     }
 
+    public void setLastChangedIndex(long logIndex) {
+        lastChangedIndex = logIndex;
+    }
+
     public void setPresent(int blockInExtent, long logIndex) {
         present.set(blockInExtent);
         zero.clear(blockInExtent);

@@ -4,7 +4,7 @@ import io.mirach.server.store.failure.StoreException;
 import io.netty.buffer.ByteBuf;
 
 /** Unsigned numbers in 7 bits a byte, lowest first; the top bit says that more follow. */
-final class Varint {
+public final class Varint {
     private static final int MAX_BYTES = 9;
 
     private Varint() {}
@@ -12,7 +12,7 @@ final class Varint {
     /**
      * @param value not negative
      */
-    static void write(ByteBuf out, long value) {
+    public static void write(ByteBuf out, long value) {
         long rest = value;
         while (rest > 0x7f) {
             out.writeByte((int) (rest & 0x7f) | 0x80);
@@ -21,7 +21,7 @@ final class Varint {
         out.writeByte((int) rest);
     }
 
-    static long read(ByteBuf in) {
+    public static long read(ByteBuf in) {
         long value = 0;
         for (int i = 0; i < MAX_BYTES; i++) {
             int b = in.readByte();

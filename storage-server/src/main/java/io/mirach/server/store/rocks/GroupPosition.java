@@ -22,6 +22,7 @@ public final class GroupPosition {
     private volatile LogPosition durable;
     private final AtomicLong committedBytes = new AtomicLong();
     private volatile long committedBytesAtCheckpoint;
+    private int jumps; // Under this.
 
     /**
      * @param found the position record, or null in a new column family
@@ -74,14 +75,30 @@ public final class GroupPosition {
      * @param others makes durable what commits up to now need beside RocksDB
      */
     public LogPosition checkpoint(Runnable others) {
+        int jumpsBefore = jumps();
         LogPosition position = applied;
         long bytes = committedBytes.get();
         // Not before: the log may drop what was applied in between.
         others.run();
         family.flush();
+        synchronized (this) {
+            if (jumps == jumpsBefore) {
+                durable = position;
+            }
+            committedBytesAtCheckpoint = bytes;
+            return durable;
+        }
+    }
+
+    /** A copy has made the state that of another entry, durably. A checkpoint may be under way. */
+    public synchronized void jumpTo(LogPosition position) {
+        jumps++;
+        applied = position;
         durable = position;
-        committedBytesAtCheckpoint = bytes;
-        return position;
+    }
+
+    private synchronized int jumps() {
+        return jumps;
     }
 
     public static byte[] encode(LogPosition position) {

@@ -8,10 +8,17 @@ import io.mirach.server.store.format.LoggedBlock;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongPredicate;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,6 +44,10 @@ public final class KeptSegments {
     private boolean toldOfFailure;
     private volatile LogSegment newest;
     private volatile long highest = NONE;
+    private final Set<Long> filling = ConcurrentHashMap.newKeySet();
+    // Both confined to who copies.
+    private long nextCopied = CopiedSegment.FIRST_NUMBER;
+    private boolean hasDurableFolder;
 
     public KeptSegments(SegmentFiles files, String family) {
         this.files = files;
@@ -44,7 +55,13 @@ public final class KeptSegments {
         try {
             List<Long> known = files.segments(family);
             count.set(known.size());
-            highest = known.stream().mapToLong(Long::longValue).max().orElse(NONE);
+            for (long segment : known) {
+                if (CopiedSegment.isCopied(segment)) {
+                    nextCopied = Math.max(nextCopied, segment + 1);
+                } else {
+                    highest = Math.max(highest, segment);
+                }
+            }
             // Who had this store open before may have closed it without a checkpoint.
             unsynced.set(!known.isEmpty());
         } catch (IOException e) {
@@ -57,7 +74,7 @@ public final class KeptSegments {
         return count.get() * SEGMENT_BYTES;
     }
 
-    /** No block that is committed by now lies in a later segment. */
+    /** No block that is committed by now lies in a later segment of the log. */
     public long highest() {
         return highest;
     }
@@ -71,6 +88,43 @@ public final class KeptSegments {
             kept = keepNew(segment);
         }
         return kept;
+    }
+
+    /** The log begins anew, and may use a number again for another file. For the committer. */
+    public void forgetLog() {
+        asked = NONE;
+    }
+
+    /**
+     * Begins a segment for a copy.
+     *
+     * @param isKnown whether records name a segment; after a crash they may outlast its file
+     */
+    public CopiedSegment create(LongPredicate isKnown) {
+        while (isKnown.test(nextCopied)) {
+            nextCopied++;
+        }
+        long number = nextCopied++;
+        Path path = files.path(family, number);
+        filling.add(number);
+        try {
+            if (!hasDurableFolder) {
+                Files.createDirectories(path.getParent());
+                files.sync(family);
+                hasDurableFolder = true;
+            }
+            CopiedSegment segment = new CopiedSegment(number, path, () -> filling.remove(number));
+            count.incrementAndGet();
+            return segment;
+        } catch (IOException e) {
+            filling.remove(number);
+            throw new StoreException("cannot create " + path, e);
+        }
+    }
+
+    /** Whether a copy may yet have the store refer to this segment. */
+    boolean isFilling(long segment) {
+        return filling.contains(segment);
     }
 
     private boolean keepNew(LogSegment segment) {
@@ -111,7 +165,11 @@ public final class KeptSegments {
 
     /** Lets some go. Blocks. */
     void delete(List<Long> segments) throws IOException {
-        files.delete(family, segments, newest, gone -> count.addAndGet(-gone));
+        // The log can write only over its own.
+        Map<Boolean, List<Long>> copied =
+                segments.stream().collect(Collectors.partitioningBy(CopiedSegment::isCopied));
+        files.delete(family, copied.get(false), newest, gone -> count.addAndGet(-gone));
+        files.delete(family, copied.get(true), null, gone -> count.addAndGet(-gone));
     }
 
     /**

@@ -117,10 +117,15 @@ public final class SegmentCleaner {
         T result = flush.get();
         delete(
                 deadBefore.entrySet().stream()
-                        .filter(each -> !family.isHeld(each.getKey(), each.getValue()))
+                        .filter(each -> !isHeld(each.getKey(), each.getValue()))
                         .map(Map.Entry::getKey)
                         .toList());
         return result;
+    }
+
+    private boolean isHeld(long segment, long deadSince) {
+        // The number of a copied segment says nothing of its age.
+        return family.isHeld(CopiedSegment.isCopied(segment) ? NONE : segment, deadSince);
     }
 
     private void delete(List<Long> unused) {
@@ -290,7 +295,9 @@ public final class SegmentCleaner {
 
     private boolean isUnused(long segment) throws IOException {
         try {
-            return !files.isInLog(family.name(), segment) && !isKnown(segment);
+            return !segments.isFilling(segment)
+                    && !files.isInLog(family.name(), segment)
+                    && !isKnown(segment);
         } catch (NoSuchFileException e) {
             return false; // A checkpoint has just deleted it.
         }

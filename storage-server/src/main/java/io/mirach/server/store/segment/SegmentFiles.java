@@ -109,7 +109,7 @@ public final class SegmentFiles implements AutoCloseable {
         DurableFiles.sync(root.resolve(family));
     }
 
-    private Path path(String family, long segment) {
+    Path path(String family, long segment) {
         return root.resolve(family).resolve(Long.toString(segment));
     }
 

@@ -1,0 +1,227 @@
+package io.mirach.server.store.copy;
+
+import io.mirach.server.store.format.ChunkKeys;
+import io.mirach.server.store.format.RecordFormat;
+import io.mirach.server.store.format.Varint;
+import io.mirach.server.store.rocks.ColumnFamily;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+import org.rocksdb.Slice;
+import org.rocksdb.WriteBatch;
+
+/**
+ * Which blocks each entry wrote or deleted. A record's key is the number of bytes before it, so
+ * neither appending nor trimming reads anything.
+ *
+ * <pre>
+ * u8  format (1)
+ * u64 after: this record and the later ones have all changes of the entries after this index
+ * per range, as varints: index - after, layer, first block, blocks
+ * </pre>
+ *
+ * Confined to who holds the batch.
+ */
+public final class ChangeJournal {
+    /** Beyond this size the oldest part is deleted. */
+    public static final long MAX_BYTES = 256L << 20;
+
+    private static final int FORMAT = 1;
+    // Stays below the size of a blob: one live record would keep a whole blob file of garbage.
+    private static final int RECORD_BYTES = 960;
+    private static final int TRIMMED_PART = 16;
+
+    /** Takes ranges of blocks, in no order. */
+    interface Visitor {
+        void changed(long layer, long firstBlock, long endBlock);
+    }
+
+    private static final class Range {
+        final long layer;
+        final long first;
+        long end;
+
+        Range(long layer, long block) {
+            this.layer = layer;
+            this.first = block;
+            this.end = block + 1;
+        }
+    }
+
+    private final LongSupplier allowedBytes;
+    private final List<Range> entry = new ArrayList<>();
+    private final List<byte[]> unwritten = new ArrayList<>();
+    private final ByteBuf open = Unpooled.buffer();
+    private long openAfter;
+    // Whatever changed after this entry is still to be noted.
+    private long lastIndex;
+    private long maxBytes;
+    private long startOffset;
+    private long endOffset;
+
+    /**
+     * @param allowedBytes 0 while no journal may be begun; one that exists goes on, without a gap
+     */
+    public ChangeJournal(ColumnFamily family, long appliedIndex, LongSupplier allowedBytes) {
+        this.allowedBytes = allowedBytes;
+        this.lastIndex = appliedIndex;
+        this.endOffset =
+                family.call(
+                        "journal",
+                        (db, handle) ->
+                                backwards(
+                                        db,
+                                        handle,
+                                        family.newest(),
+                                        records ->
+                                                records.isValid()
+                                                        ? ChunkKeys.fields(records.key()).getLong()
+                                                                + records.value().length
+                                                        : 0L));
+    }
+
+    /** The entry under way changes a block. */
+    public void note(long layer, long block) {
+        Range last = entry.isEmpty() ? null : entry.get(entry.size() - 1);
+        if (last != null && last.layer == layer && last.end == block) {
+            last.end++;
+        } else {
+            entry.add(new Range(layer, block));
+        }
+    }
+
+    /** The entry under way takes effect. */
+    public void commit(long index) {
+        if (maxBytes == 0) {
+            maxBytes = allowedBytes.getAsLong();
+        }
+        if (maxBytes == 0 && endOffset == 0) {
+            lastIndex = index;
+            return;
+        }
+        for (Range range : entry) {
+            if (!open.isReadable()) {
+                openAfter = lastIndex;
+                open.writeByte(FORMAT).writeLong(openAfter);
+            }
+            Varint.write(open, index - openAfter);
+            Varint.write(open, range.layer);
+            Varint.write(open, range.first);
+            Varint.write(open, range.end - range.first);
+            lastIndex = index;
+            if (open.readableBytes() >= RECORD_BYTES) {
+                closeRecord();
+            }
+        }
+    }
+
+    /** Ends a batch, committed or not. */
+    public void end() {
+        entry.clear();
+    }
+
+    private void closeRecord() {
+        if (open.isReadable()) {
+            unwritten.add(ByteBufUtil.getBytes(open));
+            open.clear();
+        }
+    }
+
+    /** Adds the committed entries to the batch with their changes; {@link #written} follows. */
+    public void addTo(WriteBatch batch, ColumnFamilyHandle handle) throws RocksDBException {
+        closeRecord();
+        if (maxBytes > 0 && endOffset - startOffset > maxBytes) {
+            long kept = endOffset - maxBytes + maxBytes / TRIMMED_PART;
+            batch.deleteRange(handle, ChunkKeys.journal(startOffset), ChunkKeys.journal(kept));
+            startOffset = kept;
+        }
+        long offset = endOffset;
+        for (byte[] record : unwritten) {
+            batch.put(handle, ChunkKeys.journal(offset), record);
+            offset += record.length;
+        }
+    }
+
+    public void written() {
+        for (byte[] record : unwritten) {
+            endOffset += record.length;
+        }
+        unwritten.clear();
+    }
+
+    /** All records were deleted, and the state is that of this entry. */
+    public void beginAnew(long index) {
+        lastIndex = index;
+        startOffset = 0;
+        endOffset = 0;
+    }
+
+    /**
+     * Visits what changed after an entry. For any thread.
+     *
+     * @return false if the journal does not reach back so far
+     */
+    static boolean read(
+            RocksDB db, ColumnFamilyHandle handle, ReadOptions options, long since, Visitor visitor)
+            throws RocksDBException {
+        return backwards(
+                db,
+                handle,
+                options,
+                records -> {
+                    for (; records.isValid(); records.prev()) {
+                        ByteBuf record = Unpooled.wrappedBuffer(records.value());
+                        long after =
+                                RecordFormat.decode(
+                                        "journal", record, FORMAT, in -> visit(in, since, visitor));
+                        if (after <= since) {
+                            return true;
+                        }
+                    }
+                    return false;
+                });
+    }
+
+    private static long visit(ByteBuf in, long since, Visitor visitor) {
+        long after = in.readLong();
+        while (in.isReadable()) {
+            long index = after + Varint.read(in);
+            long layer = Varint.read(in);
+            long first = Varint.read(in);
+            long end = first + Varint.read(in);
+            if (index > since) {
+                visitor.changed(layer, first, end);
+            }
+        }
+        return after;
+    }
+
+    private static <T> T backwards(
+            RocksDB db,
+            ColumnFamilyHandle handle,
+            ReadOptions options,
+            Function<RocksIterator, T> fromNewest)
+            throws RocksDBException {
+        try (Slice start = new Slice(ChunkKeys.journal(0));
+                Slice end = new Slice(ChunkKeys.journal(-1L));
+                ReadOptions bounded =
+                        new ReadOptions(options)
+                                .setIterateLowerBound(start)
+                                .setIterateUpperBound(end);
+                RocksIterator records = db.newIterator(handle, bounded)) {
+            records.seekToLast();
+            T result = fromNewest.apply(records);
+            records.status();
+            return result;
+        }
+    }
+}

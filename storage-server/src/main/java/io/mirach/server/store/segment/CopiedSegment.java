@@ -1,0 +1,101 @@
+package io.mirach.server.store.segment;
+
+import io.mirach.raft.DurableFiles;
+import io.mirach.server.store.failure.StoreException;
+import io.netty.buffer.ByteBuf;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.FutureTask;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A segment that no log ever had, while a copy fills it with the data of blocks. Once it is closed,
+ * it is read and cleaned like any kept segment. Confined to one thread.
+ */
+public final class CopiedSegment implements AutoCloseable {
+    /** Beyond the index of any entry, by which the log numbers its segments. */
+    static final long FIRST_NUMBER = 1L << 62;
+
+    private static final Logger LOG = LoggerFactory.getLogger(CopiedSegment.class);
+
+    private final long number;
+    private final Path path;
+    private final FileChannel file;
+    private final Runnable onClose;
+    private final FutureTask<Void> sync = new FutureTask<>(this::sync);
+
+    CopiedSegment(long number, Path path, Runnable onClose) throws IOException {
+        this.number = number;
+        this.path = path;
+        this.onClose = onClose;
+        this.file = FileChannel.open(path, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+    }
+
+    static boolean isCopied(long segment) {
+        return segment >= FIRST_NUMBER;
+    }
+
+    public long number() {
+        return number;
+    }
+
+    /** Borrows the data. */
+    public void append(ByteBuf data) {
+        try {
+            for (ByteBuffer part : data.nioBuffers()) {
+                while (part.hasRemaining()) {
+                    file.write(part);
+                }
+            }
+        } catch (IOException e) {
+            throw new StoreException("cannot write " + path, e);
+        }
+    }
+
+    /** Nothing is appended from now on. */
+    public void beginSync(Executor executor) {
+        executor.execute(sync);
+    }
+
+    private Void sync() throws IOException {
+        file.force(false);
+        DurableFiles.sync(path.getParent());
+        return null;
+    }
+
+    /** Whether {@link #awaitSync} would not wait. */
+    public boolean isSyncOver() {
+        return sync.isDone();
+    }
+
+    /** Returns when data and name are durable. */
+    public void awaitSync() {
+        // Does nothing if the executor has begun it.
+        sync.run();
+        try {
+            sync.get();
+        } catch (ExecutionException e) {
+            throw new StoreException("cannot sync " + path, e.getCause());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new StoreException("interrupted while syncing " + path, e);
+        }
+    }
+
+    /** Unless the store refers to it by now, the cleaner deletes it. Idempotent. */
+    @Override
+    public void close() {
+        try {
+            file.close();
+        } catch (IOException e) {
+            LOG.warn("{} cannot be closed: {}", path, e.toString());
+        }
+        onClose.run();
+    }
+}
