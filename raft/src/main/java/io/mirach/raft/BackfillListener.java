@@ -14,7 +14,8 @@ public interface BackfillListener {
     /**
      * This replica needs what its leader's log no longer has.
      *
-     * @param firstAvailable the oldest entry that the leader still has
+     * @param firstAvailable the oldest entry that the leader still has; {@link LogPosition#NONE} if
+     *     this replica is mixed, so that no entry would help
      */
     default void replicaNeedsBackfill(UUID groupId, LogPosition firstAvailable) {}
 

@@ -74,6 +74,9 @@ public interface RaftHost extends AutoCloseable {
      */
     <R> Optional<ReplicatedLog<R>> log(UUID groupId);
 
+    /** For copies in place, of a group that is served here. */
+    Optional<CopyControl> copyControl(UUID groupId);
+
     /**
      * From now on, a peer is looked for there, whatever address the members of a group were given
      * for it. A peer proves who it is, so a wrong address does no harm. Never blocks.

@@ -90,6 +90,14 @@ public interface ReplicatedStateMachine<R> extends AutoCloseable {
         throw new IllegalStateException("nothing was imported");
     }
 
+    /** Whether a copy in place has begun and not ended; see {@link CopyControl}. Durable. */
+    default boolean isMixed() {
+        return false;
+    }
+
+    /** Makes a mixed state usable as it is, with loss, since nobody is left to copy from. */
+    default void abandonCopy() {}
+
     /**
      * This replica's role changed; called outside of apply, must not block. A new leader answers
      * nothing before it returns.

@@ -17,6 +17,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
@@ -107,6 +108,7 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
     private volatile Optional<UncachedWrites> uncached = Optional.empty();
     // Under Ratis's lock of the division.
     private boolean installing;
+    private volatile boolean mixed; // Written under applyLock.
     private volatile TermIndex applied;
     private volatile TermIndex durable;
     private volatile long entryBytes; // Written by the updater thread only.
@@ -117,6 +119,7 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
     EntryStateMachine(ReplicatedStateMachine<R> stateMachine, Listener listener) {
         this.stateMachine = stateMachine;
         this.listener = listener;
+        this.mixed = stateMachine.isMixed();
         this.applied = termIndex(stateMachine.appliedPosition());
         this.durable = termIndex(stateMachine.durablePosition());
     }
@@ -181,7 +184,7 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
         try {
             listener.beforeApply();
             synchronized (applyLock) {
-                if (entry.getIndex() > applied.getIndex()) {
+                if (entry.getIndex() > applied.getIndex() && !mixed) {
                     apply(transaction, entry);
                 }
             }
@@ -259,7 +262,7 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
     @Override
     public void notifyTermIndexUpdated(long term, long index) {
         synchronized (applyLock) {
-            if (index <= applied.getIndex()) {
+            if (index <= applied.getIndex() || mixed) {
                 return;
             }
             try {
@@ -347,6 +350,9 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
     @Override
     public CompletableFuture<TermIndex> notifyInstallSnapshotFromLeader(
             RoleInfoProto role, TermIndex firstAvailable) {
+        if (mixed) {
+            return CompletableFuture.completedFuture(null);
+        }
         Optional<LogPosition> imported = stateMachine.imported();
         if (imported.isPresent()
                 && imported.get().index() > applied.getIndex()
@@ -378,6 +384,10 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
             return;
         }
         installing = false;
+        install();
+    }
+
+    private void install() {
         try {
             synchronized (applyLock) {
                 stateMachine.install();
@@ -400,6 +410,32 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
     public void notifySnapshotInstalled(InstallSnapshotResult result, long index, RaftPeer peer) {
         if (result == InstallSnapshotResult.SNAPSHOT_UNAVAILABLE && !peer.getId().equals(getId())) {
             listener.followerLacksEntries(peer.getId());
+        }
+    }
+
+    // ---- A copy in place ----
+
+    boolean isMixed() {
+        return mixed;
+    }
+
+    /** Passes over all entries from now on; false while Ratis still takes up another state. */
+    boolean mix() {
+        synchronized (applyLock) {
+            mixed = mixed || getLifeCycleState() == LifeCycle.State.RUNNING;
+            return mixed;
+        }
+    }
+
+    /** Installs the copy; false if it may lack an entry that was passed over. */
+    boolean unmix(LongSupplier committed) {
+        synchronized (applyLock) {
+            if (stateMachine.imported().orElseThrow().index() < committed.getAsLong()) {
+                return false;
+            }
+            install();
+            mixed = false;
+            return true;
         }
     }
 

@@ -39,6 +39,11 @@ record GuardedReplicas(RatisGroups groups) implements VoteGuard.Replicas {
     }
 
     @Override
+    public boolean isMixed(UUID groupId) {
+        return groups.find(groupId).filter(group -> group.stateMachine().isMixed()).isPresent();
+    }
+
+    @Override
     public void led(UUID groupId) {
         groups.find(groupId).ifPresent(group -> group.votingRight().excluded(false));
     }

@@ -83,11 +83,13 @@ final class Proposer<R> {
     private final ArrayDeque<Waiting<R>> queue = new ArrayDeque<>();
     private final Set<EntryBatch<R>> inFlight = new HashSet<>();
     private final Linger linger = new Linger();
+    private final Brake brake = new Brake();
     private long queuedBytes;
     private long election;
     private Gate gate = Gate.NOT_LEADER;
     private boolean draining;
     private boolean isLingerTimed;
+    private boolean isBrakeTimed;
 
     Proposer(
             Limits limits,
@@ -283,6 +285,9 @@ final class Proposer<R> {
                     queuedBytes -= next.bytes + QUEUE_OVERHEAD_BYTES;
                     taken.add(queue.poll());
                 }
+                if (brake.isPulled()) {
+                    brake.passed(taken.stream().mapToInt(Waiting::bytes).sum(), worker.nanoTime());
+                }
             }
             if (taken.isEmpty()) {
                 draining = false;
@@ -296,6 +301,9 @@ final class Proposer<R> {
      * is worth that, or until the one has been applied. Guarded by lock.
      */
     private boolean mayGo() {
+        if (brake.isPulled() && brakes()) {
+            return false;
+        }
         if (inFlight.isEmpty()) {
             return isLarge() || !lingers();
         }
@@ -316,6 +324,30 @@ final class Proposer<R> {
             worker.schedule(this::afterLinger, leftNanos);
         }
         return leftNanos > 0;
+    }
+
+    /** See {@link io.mirach.raft.CopyControl#slowWrites}. */
+    void slow(long bytesPerSecond) {
+        synchronized (lock) {
+            brake.pull(bytesPerSecond, worker.nanoTime());
+        }
+    }
+
+    /** As {@link #lingers}. */
+    private boolean brakes() {
+        long leftNanos = brake.leftNanos(worker.nanoTime());
+        if (leftNanos > 0 && !isBrakeTimed) {
+            isBrakeTimed = true;
+            worker.schedule(this::afterBrake, leftNanos);
+        }
+        return leftNanos > 0;
+    }
+
+    private void afterBrake() {
+        synchronized (lock) {
+            isBrakeTimed = false;
+        }
+        afterLinger();
     }
 
     private void afterLinger() {

@@ -12,6 +12,7 @@ import io.mirach.raft.ReplicatedLog;
 import io.mirach.raft.ReplicatedStateMachine;
 import io.mirach.raft.RoleChange;
 import io.mirach.raft.StateDamagedException;
+import io.mirach.raft.ratis.disk.AppliedMark;
 import io.mirach.raft.ratis.disk.Rebirth;
 import io.mirach.raft.ratis.peer.PeerAppender;
 import io.mirach.raft.ratis.peer.PeerTransportFactory;
@@ -389,7 +390,13 @@ final class RatisGroup<R>
 
     @Override
     public void lacksEntries(LogPosition firstAvailable) {
-        host.lacksEntries(groupId, firstAvailable);
+        // What was applied before a crash is in this log, and need not be copied.
+        long committed = members.mark().map(AppliedMark::found).orElse(-1L);
+        if (applied().index() < committed) {
+            view.log().updateCommitIndex(committed, currentTerm(), false);
+        } else {
+            host.lacksEntries(groupId, firstAvailable);
+        }
     }
 
     @Override
@@ -452,6 +459,10 @@ final class RatisGroup<R>
 
     private boolean votes() {
         return view.votesBeyond(Long.MIN_VALUE, host.config().peerId());
+    }
+
+    Proposer<R> proposer() {
+        return proposer;
     }
 
     ReplicaView view() {

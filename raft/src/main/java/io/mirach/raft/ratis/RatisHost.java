@@ -1,6 +1,7 @@
 package io.mirach.raft.ratis;
 
 import io.mirach.raft.BackfillListener;
+import io.mirach.raft.CopyControl;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.Peer;
 import io.mirach.raft.RaftGroupMembers;
@@ -42,6 +43,7 @@ public final class RatisHost implements RaftHost {
     private static final Logger LOG = LoggerFactory.getLogger(RatisHost.class);
     // How often the life of the server and its groups is looked at.
     private static final long WATCH_INTERVAL_NANOS = 200_000_000L;
+    private static final int WATCHES_PER_SECOND = 5;
 
     private final RaftHostConfig config;
     private final FailureListener failureListener;
@@ -52,9 +54,11 @@ public final class RatisHost implements RaftHost {
     private final ExecutorService checkpoints;
     private final RatisGroups groups;
     private final Histories histories;
+    private final VoteGuard guard;
     private final AtomicBoolean failed = new AtomicBoolean();
     private final AtomicBoolean closed = new AtomicBoolean();
     private volatile RaftServer server;
+    private long watches; // Confined to the timer.
 
     private RatisHost(
             RaftHostConfig config,
@@ -78,6 +82,7 @@ public final class RatisHost implements RaftHost {
         this.management = executor("mirach-groups-" + shortId);
         this.checkpoints = executor("mirach-checkpoint-" + shortId);
         this.groups = new RatisGroups(replicas, stateMachines, this::now, new ServedHere());
+        this.guard = new VoteGuard(config.storageDir(), this::failed, new GuardedReplicas(groups));
         this.histories =
                 new Histories("mirach-history-" + shortId, groups, timer::nanoTime, this::outvoted);
     }
@@ -154,13 +159,7 @@ public final class RatisHost implements RaftHost {
                         .setProperties(RatisSettings.of(config))
                         .setParameters(
                                 PeerTransportFactory.parameters(
-                                        RatisSettings.peers(
-                                                config,
-                                                new VoteGuard(
-                                                        config.storageDir(),
-                                                        this::failed,
-                                                        new GuardedReplicas(groups)),
-                                                histories)))
+                                        RatisSettings.peers(config, guard, histories)))
                         .setStateMachineRegistry(groups::open)
                         .setOption(RaftStorage.StartupOption.RECOVER)
                         .build();
@@ -197,6 +196,13 @@ public final class RatisHost implements RaftHost {
         return groups.find(groupId)
                 .filter(RatisGroup::isServed)
                 .map(group -> (RatisGroup<R>) group);
+    }
+
+    @Override
+    public Optional<CopyControl> copyControl(UUID groupId) {
+        return groups.find(groupId)
+                .filter(RatisGroup::isServed)
+                .map(group -> new MixedReplica(group, guard));
     }
 
     @Override
@@ -316,8 +322,12 @@ public final class RatisHost implements RaftHost {
         if (state.isClosingOrClosed() || state == LifeCycle.State.EXCEPTION) {
             failed("The Raft server stopped by itself: " + state, new IllegalStateException());
         }
+        boolean tellsOfMixed = watches++ % WATCHES_PER_SECOND == 0;
         for (RatisGroup<?> group : groups.all()) {
             group.tendElections();
+            if (tellsOfMixed && group.stateMachine().isMixed()) {
+                backfillListener.replicaNeedsBackfill(group.groupId(), LogPosition.NONE);
+            }
             if (group.stoppedByItself()) {
                 failed(
                         "Group " + group.groupId() + " stopped by itself",

@@ -203,6 +203,10 @@ final class ReplicaView {
         }
     }
 
+    RaftServer.Division division() {
+        return division;
+    }
+
     RaftLog log() {
         return division.getRaftLog();
     }

@@ -110,6 +110,7 @@ final class Succession {
             // it
             // refers to in them, and the checkpoint below makes that durable.
             machine.opened(retired.segments());
+            machine.abandonCopy();
             LogPosition found = machine.appliedPosition();
             retired.entriesBehind(found.index(), entry -> apply(machine, entry));
             LogPosition applied = machine.checkpoint();

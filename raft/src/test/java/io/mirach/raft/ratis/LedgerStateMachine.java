@@ -237,8 +237,23 @@ final class LedgerStateMachine implements ReplicatedStateMachine<LedgerStateMach
             throw new UncheckedIOException(e);
         }
         imported = null;
+        mixedFile().toFile().delete();
         bytes = 0;
         load();
+    }
+
+    @Override
+    public boolean isMixed() {
+        return Files.exists(mixedFile());
+    }
+
+    void markMixed() throws IOException {
+        checkpoint();
+        Files.write(mixedFile(), new byte[0]);
+    }
+
+    private Path mixedFile() {
+        return file.resolveSibling(file.getFileName() + ".mixed");
     }
 
     private Path importFile() {

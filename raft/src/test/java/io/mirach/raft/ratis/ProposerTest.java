@@ -9,6 +9,7 @@ import io.mirach.raft.RefusedException;
 import io.mirach.raft.RefusedException.Reason;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -97,6 +98,25 @@ class ProposerTest {
         assertThat(size(appended.get(1))).isEqualTo(2);
         apply(appended.get(1), 10);
         assertThat(waiting).extracting(CompletableFuture::join).containsExactly(10, 11);
+    }
+
+    @Test
+    void slowedEntriesKeepTheRateUntilNobodyAsksForIt() {
+        open(1);
+        proposer.slow(50);
+        propose(100, true);
+        apply(appended.get(0), 0);
+        propose(100, true);
+        time.advance(Duration.ofMillis(1999));
+        assertThat(appended).hasSize(1);
+        time.advance(Duration.ofMillis(2));
+        apply(appended.get(1), 1);
+
+        time.advance(Duration.ofNanos(Brake.LASTS_NANOS));
+        propose(100, true);
+        apply(appended.get(2), 2);
+        propose(100, true);
+        assertThat(appended).hasSize(4);
     }
 
     @Test

@@ -33,8 +33,8 @@ import org.slf4j.LoggerFactory;
  * Sends a leader's entries to one follower, as they come: many requests are in flight, and no
  * thread waits. All of it happens on the event loop of the follower's {@link PeerLink}.
  *
- * <p>A follower that needs entries which the log no longer has hears so once a second, and
- * heartbeats between: only backfill can help it.
+ * <p>A follower that needs entries which the log no longer has, or is mixed, hears so once a
+ * second, and heartbeats between: only backfill can help it.
  */
 public final class PeerAppender extends LogAppenderBase implements PeerLink.User {
     private static final Logger LOG = LoggerFactory.getLogger(PeerAppender.class);
@@ -57,6 +57,7 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
     private final AtomicBoolean due = new AtomicBoolean();
     private volatile long callId;
     private volatile boolean needsBackfill;
+    private volatile boolean mixed;
     // Nothing can be sent until something happens on the loop, which goes on with it then.
     private volatile boolean stalled = true;
 
@@ -181,7 +182,7 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
      */
     @Override
     public boolean shouldInstallSnapshot(boolean hasSnapshot) {
-        return super.shouldInstallSnapshot(hasSnapshot) && !installedUpToTheLog();
+        return mixed || (super.shouldInstallSnapshot(hasSnapshot) && !installedUpToTheLog());
     }
 
     private boolean installedUpToTheLog() {
@@ -356,6 +357,7 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
                 return;
             }
             window.open();
+            mixed = MixedAnswers.isMixed(reply);
             switch (reply.getResult()) {
                 case SUCCESS -> success(reply);
                 case NOT_LEADER -> notLeader(sent, reply);
@@ -430,6 +432,12 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
     private void inconsistent(Sent sent, long acknowledged, AppendEntriesReplyProto reply) {
         if (!window.isCurrent(sent)) {
             return; // It came behind one that has been dealt with.
+        }
+        if (mixed) {
+            // No copy may take it back behind its commit, and this leader may need it to commit.
+            Commits.learn(getServer(), getLeaderState(), reply.getFollowerCommit());
+            resendFrom(Math.min(getFollower().getNextIndex(), reply.getFollowerCommit() + 1));
+            return;
         }
         window.reset();
         past.refused(acknowledged, reply);

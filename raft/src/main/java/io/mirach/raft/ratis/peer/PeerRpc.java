@@ -168,6 +168,8 @@ final class PeerRpc implements RaftServerRpc {
     public RequestVoteReplyProto requestVote(RequestVoteRequestProto request) throws IOException {
         settings.guard().asking(request);
         requireSameHistory(request.getServerRequest());
+        // Only now: by comparing, a mixed replica too finds out that it was outvoted.
+        settings.guard().requireUnmixed(request.getServerRequest());
         RequestVoteReplyProto reply =
                 call(
                         PeerFrame.VOTE,

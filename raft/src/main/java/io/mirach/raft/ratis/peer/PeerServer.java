@@ -180,7 +180,10 @@ final class PeerServer {
                     later(
                             call,
                             request.getServerRequest(),
-                            () -> server.startLeaderElection(request));
+                            () -> {
+                                settings.guard().requireUnmixed(request.getServerRequest());
+                                return server.startLeaderElection(request);
+                            });
                 }
                 case PeerFrame.NOTIFY_SNAPSHOT -> {
                     var request = PeerFrame.decode(InstallSnapshotRequestProto.parser(), body);
@@ -271,7 +274,7 @@ final class PeerServer {
                                 settings.guard()
                                         .append(
                                                 request.getServerRequest(),
-                                                () -> server.appendEntriesAsync(request));
+                                                () -> appendUnlessMixed(request));
                 CompletableFuture<AppendEntriesReplyProto> answer =
                         request.getEntriesCount() == 0
                                 ? append.run()
@@ -300,8 +303,18 @@ final class PeerServer {
             }
         }
 
+        private CompletableFuture<AppendEntriesReplyProto> appendUnlessMixed(
+                AppendEntriesRequestProto request) throws IOException {
+            return settings.guard().isMixed(request.getServerRequest())
+                    ? MixedAnswers.answer(server, request)
+                    : server.appendEntriesAsync(request);
+        }
+
         private CompletableFuture<Void> roomBehind(
                 RaftServer.Division division, AppendEntriesRequestProto request) {
+            if (settings.guard().isMixed(request.getServerRequest())) {
+                return CompletableFuture.completedFuture(null);
+            }
             return unapplied.received(
                     division.getGroup().getGroupId().getUuid(),
                     new Progress(division),

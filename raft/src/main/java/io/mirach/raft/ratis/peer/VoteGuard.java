@@ -43,6 +43,11 @@ public final class VoteGuard {
         /** Whether this host's replica of a group has a vote. */
         boolean mayVote(UUID groupId);
 
+        /** See {@link io.mirach.raft.CopyControl}. */
+        default boolean isMixed(UUID groupId) {
+            return false;
+        }
+
         /** Answers a candidate that knows other members; empty if it knows the same. */
         Optional<RequestVoteReplyProto> voteAmidChange(
                 UUID groupId, RequestVoteRequestProto request) throws IOException;
@@ -132,8 +137,24 @@ public final class VoteGuard {
         return reply.toBuilder().setShouldShutdown(false).build();
     }
 
+    boolean isMixed(RaftRpcRequestProto request) {
+        return replicas.isMixed(group(request));
+    }
+
+    /** A mixed replica must not lead. */
+    void requireUnmixed(RaftRpcRequestProto request) throws IOException {
+        if (isMixed(request)) {
+            throw new IOException("the replica of " + group(request) + " here is being copied");
+        }
+    }
+
     private Object lock(RaftRpcRequestProto request) {
-        return locks[Math.floorMod(group(request).hashCode(), locks.length)];
+        return lock(group(request));
+    }
+
+    /** Its holder keeps a group's appends and votes waiting. Taken before Ratis's lock. */
+    public Object lock(UUID group) {
+        return locks[Math.floorMod(group.hashCode(), locks.length)];
     }
 
     static UUID group(RaftRpcRequestProto request) {

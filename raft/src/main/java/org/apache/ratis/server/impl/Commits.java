@@ -26,6 +26,20 @@ public final class Commits {
     }
 
     /**
+     * Has a leader take over what its follower knows to be committed. It holds those entries (Raft,
+     * section 5.4), but by itself would learn of their commit only with one of its own term.
+     */
+    public static void learn(RaftServer.Division division, LeaderState leader, long committed) {
+        RaftServerImpl server = (RaftServerImpl) division;
+        synchronized (server) {
+            if (((LeaderStateImpl) leader).isRunning()) {
+                ServerState state = server.getState();
+                state.updateCommitIndex(committed, state.getCurrentTerm(), false);
+            }
+        }
+    }
+
+    /**
      * Commits what a majority has. Waits for the replica's lock, as appends do.
      *
      * @return false if that is not to be done here: the leader has stopped, or new members are yet
