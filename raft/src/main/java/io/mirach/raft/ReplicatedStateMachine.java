@@ -39,6 +39,14 @@ public interface ReplicatedStateMachine<R> extends AutoCloseable {
     default void opened(List<LogSegment> segments) {}
 
     /**
+     * A hint that an entry is being appended here; it may never be committed. Must neither block
+     * nor change the state. What it throws is ignored.
+     *
+     * @param commands gives them as for {@link #apply}, during the call
+     */
+    default void appended(Supplier<List<ByteBuf>> commands) {}
+
+    /**
      * Applies one entry as a whole, together with its position.
      *
      * @param commands the batch, in order; each a read-only view that is valid during the call only

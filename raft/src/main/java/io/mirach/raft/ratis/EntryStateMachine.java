@@ -21,6 +21,7 @@ import java.util.function.LongSupplier;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientRequest;
@@ -157,11 +158,36 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
             // Ratis's port also serves its own clients. Their bytes are not entries.
             throw new StateMachineException("only the local proposer appends entries");
         }
+        announce(message.getContent());
         return TransactionContext.newBuilder()
                 .setStateMachine(this)
                 .setClientRequest(request)
                 .setStateMachineContext(message.batch())
                 .build();
+    }
+
+    /** Ratis calls this when a follower appends an entry. */
+    @Override
+    public TransactionContext startTransaction(LogEntryProto entry, RaftPeerRole role) {
+        announce(entry.getStateMachineLogEntry().getLogData());
+        return super.startTransaction(entry, role);
+    }
+
+    private void announce(ByteString content) {
+        try {
+            stateMachine.appended(() -> commands(content));
+        } catch (RuntimeException e) {
+            // Only apply may judge an entry.
+            LOG.debug("An appended entry could not be looked at", e);
+        }
+    }
+
+    private static List<ByteBuf> commands(ByteString content) {
+        try {
+            return EntryFormat.decode(Unpooled.wrappedBuffer(EntryBytes.of(content)).asReadOnly());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     @Override
@@ -207,11 +233,10 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
         return since == NOT_APPLYING ? Duration.ZERO : Duration.ofNanos(System.nanoTime() - since);
     }
 
-    private void apply(TransactionContext transaction, LogEntryProto entry) throws IOException {
+    private void apply(TransactionContext transaction, LogEntryProto entry) {
         ByteString content = entry.getStateMachineLogEntry().getLogData();
         LogPosition position = new LogPosition(entry.getTerm(), entry.getIndex());
-        List<ByteBuf> commands =
-                EntryFormat.decode(Unpooled.wrappedBuffer(EntryBytes.of(content)).asReadOnly());
+        List<ByteBuf> commands = commands(content);
         List<R> replies = stateMachine.apply(position, commands, () -> place(entry, commands));
         if (replies.size() != commands.size()) {
             throw new IllegalStateException(

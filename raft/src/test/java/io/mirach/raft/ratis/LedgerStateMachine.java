@@ -42,6 +42,7 @@ final class LedgerStateMachine implements ReplicatedStateMachine<LedgerStateMach
     private final List<RoleChange> roles = new CopyOnWriteArrayList<>();
     volatile CompletableFuture<Void> roleHeard = CompletableFuture.completedFuture(null);
     private final AtomicInteger confirmedPlaces = new AtomicInteger();
+    final AtomicInteger announced = new AtomicInteger();
     private LogPosition base = LogPosition.NONE;
     private LogPosition imported; // null if there is none
     private LogPosition durable = LogPosition.NONE;
@@ -130,6 +131,11 @@ final class LedgerStateMachine implements ReplicatedStateMachine<LedgerStateMach
             place.get().ifPresent(found -> requireThere(found, batch));
         }
         return apply(position, batch);
+    }
+
+    @Override
+    public void appended(Supplier<List<ByteBuf>> batch) {
+        announced.addAndGet(batch.get().size());
     }
 
     /** Of how many commands the log knew the place without reading. */

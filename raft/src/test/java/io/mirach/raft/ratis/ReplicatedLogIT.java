@@ -87,6 +87,27 @@ class ReplicatedLogIT {
     }
 
     @Test
+    void everyReplicaHearsOfAnEntryWhileApplyIsStillAtTheOneBefore() {
+        CompletableFuture<Void> goOn = new CompletableFuture<>();
+        cluster.nodes.forEach(node -> node.machine(group).duringApply(goOn::join));
+        try {
+            for (int entries : List.of(1, 2)) {
+                log.propose(command("x".repeat(MAX_ENTRY_BYTES - 16)));
+                await().atMost(TestCluster.PATIENCE)
+                        .until(
+                                () ->
+                                        cluster.nodes.stream()
+                                                .allMatch(
+                                                        node ->
+                                                                node.machine(group).announced.get()
+                                                                        >= entries));
+            }
+        } finally {
+            goOn.complete(null);
+        }
+    }
+
+    @Test
     void followersConfirmThePlaceOfALargeCommandWithoutReadingIt() {
         get(log.propose(command("no two sectors in a row are alike".repeat(1000))));
 

@@ -7,9 +7,9 @@ import io.mirach.protocol.data.WriteRequest;
  *
  * @param maxWriteBytesInFlight data of writes per placement group between their arrival and their
  *     answer; beyond it they are refused with BACK_PRESSURED
- * @param writeShareBytes data of writes that one volume may have under way here while others write
- *     little; what it sends beyond that waits
- * @param readerThreads threads that read from the stores
+ * @param writeShareBytes data of writes that one volume may have under way in a data dir while
+ *     others write little; what it sends beyond that waits
+ * @param readerThreads threads that read from one data dir
  * @param maxQueuedReads reads that wait for such a thread; beyond it they are refused with
  *     BACK_PRESSURED
  * @param smallReadBlocks a read of at most so many blocks is done by the thread that asks for it,
@@ -43,13 +43,21 @@ public record ChunkServiceConfig(
         }
     }
 
-    /** What a node runs with. */
+    /** What a node with one data dir runs with. */
     public static ChunkServiceConfig defaults() {
+        return defaults(1);
+    }
+
+    /** What a node runs with. */
+    public static ChunkServiceConfig defaults(int dirs) {
         return new ChunkServiceConfig(
                 32 << 20,
                 192 << 10,
-                Math.max(MIN_DEFAULT_READERS, Runtime.getRuntime().availableProcessors()),
+                Math.max(
+                        MIN_DEFAULT_READERS,
+                        Runtime.getRuntime().availableProcessors() / Math.max(1, dirs)),
                 2048,
-                32);
+                // One disk that hangs must not hold the threads that serve the others.
+                dirs == 1 ? 32 : 0);
     }
 }

@@ -43,6 +43,10 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
     private final ChunkStores stores;
     private final DamageListener damageListener;
     private final DigestListener digestListener;
+    private final RecordPrefetch prefetch =
+            new RecordPrefetch(
+                    (layer, block, perExtent) -> store().warm(layer, block, perExtent),
+                    System::nanoTime);
     // Read by any thread; replaced by an import.
     private volatile ChunkStore store;
     // What readers check against: the newest entry that is applied.
@@ -92,7 +96,7 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
         store = current;
         tables = GroupTables.of(current.tables());
         windows = new WindowCache(current, WINDOWS_KEPT);
-        ExtentCache extents = new ExtentCache(current, EXTENTS_KEPT);
+        ExtentCache extents = new ExtentCache(current, prefetch, EXTENTS_KEPT);
         blocks = new BlockWriter(groupId, current, extents, damageListener);
         changes = new TableChanges(blocks, new TailCut(current, blocks), windows, tables);
         layers = new LayerChanges(changes, blocks, new BlockMover(blocks, extents));
@@ -123,6 +127,15 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
             logOpened = true;
             store.opened(segments);
         }
+    }
+
+    @Override
+    public void appended(Supplier<List<ByteBuf>> commands) {
+        prefetch.appended(commands, tables);
+    }
+
+    RecordPrefetch prefetch() {
+        return prefetch;
     }
 
     @Override

@@ -27,6 +27,7 @@ final class ExtentCache {
     private record ExtentKey(LayerId layer, long extent) {}
 
     private final ChunkStore store;
+    private final RecordPrefetch prefetch;
     private final int capacity;
     private final Map<ExtentKey, ExtentRecord> records = new LinkedHashMap<>(16, 0.75f, true);
     private final Map<ExtentKey, BelowHead> below = new LinkedHashMap<>(16, 0.75f, true);
@@ -35,7 +36,8 @@ final class ExtentCache {
     /**
      * @param capacity records kept between entries; each takes up to 400 bytes with 4 MiB extents
      */
-    ExtentCache(ChunkStore store, int capacity) {
+    ExtentCache(ChunkStore store, RecordPrefetch prefetch, int capacity) {
+        this.prefetch = prefetch;
         this.store = store;
         this.capacity = capacity;
     }
@@ -46,7 +48,7 @@ final class ExtentCache {
         ExtentRecord record = records.get(key);
         if (record == null) {
             record =
-                    store.extent(layer, extent, blocksPerExtent)
+                    prefetch.timed(() -> store.extent(layer, extent, blocksPerExtent))
                             .orElseGet(() -> ExtentRecord.empty(blocksPerExtent));
             records.put(key, record);
         }

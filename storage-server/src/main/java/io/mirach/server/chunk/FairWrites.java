@@ -16,7 +16,7 @@ import java.util.function.Supplier;
 /**
  * Keeps volumes that write much from filling the queues that the writes of all wait in: groups,
  * their disks and their replicas take writes in the order in which they come. Each volume has a
- * share of bytes that it may have under way on this node. While others write that stay within
+ * share of bytes that it may have under way in a data dir. While others write that stay within
  * theirs, what a volume sends beyond it waits, in order; one write may always go, however large.
  * Where nobody is made to wait by it, nobody is held back. Thread-safe; never blocks.
  */

@@ -4,16 +4,20 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * The threads that read from the stores, behind a bounded queue. While small reads come from
+ * The threads that read from one data dir, behind a bounded queue. While small reads come from
  * memory, the thread that asks does them: a hand-over costs more. Thread-safe.
  */
 final class ReaderThreads implements AutoCloseable {
@@ -40,25 +44,46 @@ final class ReaderThreads implements AutoCloseable {
         }
     }
 
+    private static final String STOPPING = "this node is stopping";
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
     static final int FEW_BLOCKS = 4;
     // What a read of more blocks may compute; the rest counts as a wait. Scattered blocks take far
     // longer, and are better read on several processors.
     private static final long MAX_BUSY_NANOS = TimeUnit.MICROSECONDS.toNanos(60);
+    private static final long IDLE_SECONDS = 60;
+    private static final long STUCK_SECONDS = 3;
+    // Fetches may take this part of the queue.
+    private static final int OFFERED_PART = 8;
 
+    private final int maxQueued;
+    private final Executor later;
+    private final AtomicBoolean watching = new AtomicBoolean();
     private final ThreadPoolExecutor executor;
     private final LongSupplier nanoTime;
     private final ReadPace fewBlocks = new ReadPace();
     private final ReadPace moreBlocks = new ReadPace();
 
     ReaderThreads(int threads, int maxQueued, LongSupplier nanoTime) {
+        this(
+                threads,
+                maxQueued,
+                nanoTime,
+                CompletableFuture.delayedExecutor(STUCK_SECONDS, TimeUnit.SECONDS, Runnable::run));
+    }
+
+    /**
+     * @param later runs a task after the time in which a sound disk certainly ends some read
+     */
+    ReaderThreads(int threads, int maxQueued, LongSupplier nanoTime, Executor later) {
+        this.maxQueued = maxQueued;
+        this.later = later;
         this.nanoTime = nanoTime;
         AtomicInteger number = new AtomicInteger();
         this.executor =
                 new ThreadPoolExecutor(
                         threads,
                         threads,
-                        0,
+                        IDLE_SECONDS,
                         TimeUnit.SECONDS,
                         new ArrayBlockingQueue<>(maxQueued),
                         task -> {
@@ -69,8 +94,7 @@ final class ReaderThreads implements AutoCloseable {
                         },
                         (refused, full) -> {
                             if (full.isShutdown()) {
-                                ((Task<?>) refused)
-                                        .refuse(ErrorCode.SHUTTING_DOWN, "this node is stopping");
+                                ((Task<?>) refused).refuse(ErrorCode.SHUTTING_DOWN, STOPPING);
                             } else {
                                 ((Task<?>) refused)
                                         .refuse(
@@ -78,13 +102,50 @@ final class ReaderThreads implements AutoCloseable {
                                                 maxQueued + " reads wait already");
                             }
                         });
+        executor.allowCoreThreadTimeOut(true);
     }
 
     /** Runs {@code work} on a reader thread; fails with BACK_PRESSURED if too many wait. */
     <R> CompletableFuture<R> submit(Supplier<R> work) {
         Task<R> task = new Task<>(work);
         executor.execute(task);
+        watch();
         return task.result;
+    }
+
+    /** Runs work that nobody waits for, unless it would crowd out reads. */
+    void offer(Runnable work) {
+        if (executor.getQueue().size() <= maxQueued / OFFERED_PART) {
+            executor.execute(
+                    new Task<>(
+                            () -> {
+                                work.run();
+                                return true;
+                            }));
+        }
+    }
+
+    /** Reads that wait for a disk that hangs hold memory which the other dirs' requests need. */
+    private void watch() {
+        if (!watching.get() && watching.compareAndSet(false, true)) {
+            Runnable first = executor.getQueue().peek();
+            later.execute(
+                    () -> {
+                        if (first != null && executor.getQueue().peek() == first) {
+                            refuseWaiting(ErrorCode.BACK_PRESSURED, "the disk does not answer");
+                        }
+                        watching.set(false);
+                        if (!executor.getQueue().isEmpty()) {
+                            watch();
+                        }
+                    });
+        }
+    }
+
+    private void refuseWaiting(ErrorCode code, String detail) {
+        List<Runnable> waiting = new ArrayList<>();
+        executor.getQueue().drainTo(waiting);
+        waiting.forEach(task -> ((Task<?>) task).refuse(code, detail));
     }
 
     /**
@@ -115,8 +176,8 @@ final class ReaderThreads implements AutoCloseable {
     /** Ends the threads once they are done with what they do; what waits fails. */
     @Override
     public void close() {
-        for (Runnable waiting : executor.shutdownNow()) {
-            ((Task<?>) waiting).refuse(ErrorCode.SHUTTING_DOWN, "this node is stopping");
-        }
+        // No interrupt: it would close the file that a thread reads, and wait for that read.
+        refuseWaiting(ErrorCode.SHUTTING_DOWN, STOPPING);
+        executor.shutdown();
     }
 }

@@ -87,7 +87,7 @@ public final class ClusterMember implements AutoCloseable {
         StorageNode self = identity.asStorageNode();
         UUID clusterId = identity.membership().orElseThrow().clusterId();
         opened.push(threads::close);
-        StoreMemory memory = new StoreMemory(config.store());
+        StoreMemory memory = new StoreMemory(config.store(), config.dataDirs().size());
         opened.push(memory::close);
         metrics.showMemory(memory::usedBytes);
         EventLoops loops = EventLoops.start("mirach-io", config.eventLoops());

@@ -58,7 +58,7 @@ import java.util.Optional;
  *   writes-in-flight: 32MiB          # per placement group: writes not yet answered
  *   write-share: 192KiB              # per volume, while others write a little to this node: writes
  *                                    #   under way; less is better for the others, more for this one
- *   reader-threads: 8                # default: one per processor, at least 8
+ *   reader-threads: 8                # per data dir
  *   queued-reads: 2048
  *   threads: 2                       # event loops
  *   busy-poll: true                  # they look for work a little before they sleep
@@ -132,7 +132,7 @@ public final class NodeConfigFile {
                 Optional.ofNullable(content.zone()).orElse(""),
                 Optional.ofNullable(content.rack()).orElse(""),
                 labels,
-                storeOf(limits),
+                storeOf(limits, content.dataDirs().size()),
                 chunksOf(limits, content.dataDirs().size()),
                 replicationOf(content, limits),
                 new LoopConfig(
@@ -160,8 +160,8 @@ public final class NodeConfigFile {
         }
     }
 
-    private static StoreConfig storeOf(Limits limits) {
-        StoreConfig defaults = StoreConfig.defaults();
+    private static StoreConfig storeOf(Limits limits, int dataDirs) {
+        StoreConfig defaults = StoreConfig.defaults(dataDirs);
         return new StoreConfig(
                 size("limits.block-cache", limits.blockCache(), defaults.blockCacheBytes()),
                 size("limits.read-cache", limits.readCache(), defaults.readCacheBytes()),
@@ -190,7 +190,7 @@ public final class NodeConfigFile {
     }
 
     private static ChunkServiceConfig chunksOf(Limits limits, int dataDirs) {
-        ChunkServiceConfig defaults = ChunkServiceConfig.defaults();
+        ChunkServiceConfig defaults = ChunkServiceConfig.defaults(dataDirs);
         return new ChunkServiceConfig(
                 size(
                         "limits.writes-in-flight",
@@ -199,8 +199,7 @@ public final class NodeConfigFile {
                 size("limits.write-share", limits.writeShare(), defaults.writeShareBytes()),
                 Optional.ofNullable(limits.readerThreads()).orElse(defaults.readerThreads()),
                 Optional.ofNullable(limits.queuedReads()).orElse(defaults.maxQueuedReads()),
-                // One disk that hangs must not hold the threads that serve the others.
-                dataDirs == 1 ? defaults.smallReadBlocks() : 0);
+                defaults.smallReadBlocks());
     }
 
     private static NodeAddress address(String key, String text) {

@@ -6,7 +6,6 @@ import io.mirach.model.Epoch;
 import io.mirach.model.LayerId;
 import io.mirach.model.Slot;
 import io.mirach.model.VolumeId;
-import io.mirach.protocol.Checksum;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.LogSegment;
 import io.mirach.server.store.cache.CachedBlocks;
@@ -50,7 +49,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
-import java.nio.file.NoSuchFileException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -204,12 +202,8 @@ public final class ChunkStore implements AutoCloseable {
 
     /** Whether a block with this checksum lies at an offset of a kept segment. */
     public boolean isLogged(long segment, long offset, int crc) {
-        try {
-            return segments.read(new LoggedBlock(crc, segment, offset), 1, logged, 0)
-                    && Checksum.of(logged, 0, Block.BYTES) == crc;
-        } catch (NoSuchFileException e) {
-            return false;
-        }
+        LoggedBlock place = new LoggedBlock(crc, segment, offset);
+        return family.patiently(() -> patches.readLogged(place, logged)) == StoredBlock.INTACT;
     }
 
     /**
@@ -320,6 +314,11 @@ public final class ChunkStore implements AutoCloseable {
         return records.extents(layer, from, max);
     }
 
+    /** See {@link RecordReader#warm}. */
+    public void warm(LayerId layer, long block, int blocksPerExtent) {
+        records.warm(layer, block, blocksPerExtent);
+    }
+
     public Optional<WriteWindow> window(VolumeId volume, Epoch epoch, Slot slot) {
         return records.window(volume, epoch, slot);
     }
@@ -348,7 +347,7 @@ public final class ChunkStore implements AutoCloseable {
      */
     public StoredBlock readForPatch(LayerId layer, long block, ByteBuf into) {
         drain();
-        return patches.read(layer, block, into);
+        return family.patiently(() -> patches.read(layer, block, into));
     }
 
     /**

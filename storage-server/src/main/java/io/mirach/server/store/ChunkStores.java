@@ -82,22 +82,31 @@ public final class ChunkStores implements AutoCloseable {
         this.rate =
                 new BackgroundRate(
                         memory.config().reclaimBytesPerSecond(), freeSpace, System::nanoTime);
-        this.options = new StoreOptions(memory, rate);
         this.unreadable = new UnreadableFamilies(dir);
         List<ColumnFamilyDescriptor> descriptors = new ArrayList<>();
         List<String> names = FamilyNames.in(dir);
+        this.options = new StoreOptions(memory, rate);
         for (String name : names) {
             descriptors.add(descriptor(name));
         }
         List<ColumnFamilyHandle> opened = new ArrayList<>();
-        this.db = RocksDB.open(options.database(), dir.toString(), descriptors, opened);
+        try {
+            this.db = RocksDB.open(options.database(), dir.toString(), descriptors, opened);
+        } catch (RocksDBException e) {
+            options.close();
+            rate.close();
+            throw e;
+        }
         for (int i = 0; i < opened.size(); i++) {
             handles.put(names.get(i), opened.get(i));
             unreadable.opened(names.get(i), opened.get(i));
         }
         unreadable.checkTables(db);
         this.failures = new BackgroundFailures(db, dir, unreadable, freeSpace, failureListener);
-        this.segments = new SegmentFiles(dir.resolve(SEGMENTS));
+        int rocksFiles = options.database().maxOpenFiles();
+        this.segments =
+                new SegmentFiles(
+                        dir.resolve(SEGMENTS), () -> memory.segmentFilesBeside(rocksFiles));
         this.reclaimer = new SpaceReclaimer(dir);
         this.families = new GroupFamilies(dir);
         for (String name : names) {
@@ -125,7 +134,7 @@ public final class ChunkStores implements AutoCloseable {
             return open(
                     dir,
                     memory,
-                    FreeSpace.of(dir, memory.config().writeBufferBytes()),
+                    FreeSpace.of(dir, memory.writeBufferBytesPerDir()),
                     failureListener);
         } catch (IOException e) {
             throw new StoreException("cannot open the store in " + dir, e);
@@ -427,7 +436,15 @@ public final class ChunkStores implements AutoCloseable {
             unreadable.opened(name, handle);
         }
         ColumnFamily family =
-                new ColumnFamily(name, db, handle, rate, unreadable, failures, () -> closed(name));
+                new ColumnFamily(
+                        name,
+                        db,
+                        handle,
+                        rate,
+                        options.writeBuffers(),
+                        unreadable,
+                        failures,
+                        () -> closed(name));
         open.put(name, family);
         return family;
     }

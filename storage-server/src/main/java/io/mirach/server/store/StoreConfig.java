@@ -3,18 +3,16 @@ package io.mirach.server.store;
 import io.mirach.server.store.cache.ReadCache;
 
 /**
- * Settings of the stores of one process. Defaults stand in {@link #defaults}; together they take
- * about 160 MiB besides the read cache, since `mirach dev` runs three nodes and a gateway on one
- * machine.
+ * Settings of the stores of one process. Defaults stand in {@link #defaults}.
  *
- * @param blockCacheBytes cache of keys, indexes and filters, over all data dirs
+ * @param blockCacheBytes cache of keys, indexes and filters, divided among the data dirs
  * @param readCacheBytes cache of blocks that were read, over all data dirs; 0 for none
- * @param writeBufferBytes unflushed data over all column families and data dirs; beyond it the
- *     fullest column family is flushed
+ * @param writeBufferBytes unflushed data, divided among the data dirs; beyond its part a dir
+ *     flushes
  * @param groupWriteBufferBytes unflushed data of one column family before it is flushed
  * @param blobFileBytes a file of blocks is closed at this size
  * @param backgroundJobs threads per data dir that flush and compact
- * @param maxOpenFiles files that one data dir keeps open
+ * @param maxOpenFiles files that one data dir's RocksDB keeps open at most
  * @param reclaimBytesPerSecond how fast a data dir moves blocks to give the space of deleted ones
  *     back, unless room is scarce
  * @param flushOnClose whether closing makes everything durable; false leaves the state that a
@@ -63,15 +61,20 @@ public record StoreConfig(
         }
     }
 
-    /** What a node runs with. */
+    /** What a node with one data dir runs with. */
     public static StoreConfig defaults() {
+        return defaults(1);
+    }
+
+    /** What a node runs with. */
+    public static StoreConfig defaults(int dirs) {
         return new StoreConfig(
-                32 * MIB,
+                32 * MIB * Math.max(1, dirs),
                 ReadCache.defaultBytes(),
-                128 * MIB,
+                64 * MIB * Math.max(2, dirs),
                 64 * MIB,
                 128 * MIB,
-                2,
+                DirShare.JOBS,
                 1024,
                 32 * MIB,
                 true);

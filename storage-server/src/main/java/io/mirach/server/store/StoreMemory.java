@@ -1,46 +1,61 @@
 package io.mirach.server.store;
 
+import com.sun.management.UnixOperatingSystemMXBean;
 import io.mirach.server.store.cache.ReadCache;
 import io.mirach.server.store.rocks.RocksLibrary;
+import java.lang.management.ManagementFactory;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.rocksdb.Cache;
-import org.rocksdb.LRUCache;
-import org.rocksdb.WriteBufferManager;
 
 /**
- * The memory that all data dirs of a process share, so that the process stays bounded whatever the
- * number of dirs and groups. Thread-safe. Close it after the {@link ChunkStores} that use it.
+ * The memory and the descriptors of all stores of a process, divided among its data dirs. A dir
+ * that comes later gets as much memory as the others, since RocksDB's caches cannot shrink.
+ * Thread-safe. Close it after the {@link ChunkStores} that use it.
  */
 public final class StoreMemory implements AutoCloseable {
     private static final long LOOK_SECONDS = 30;
     // A drain of so much takes some milliseconds. With a quarter of it, most of the gain is gone.
     private static final long MAX_DEFERRED_BYTES = 4 << 20;
     private static final long ALL_DEFERRED_BYTES = Runtime.getRuntime().maxMemory() / 16;
+    private static final long MIN_SHARE_BYTES = 1 << 20;
+    // Segments are small: so many are 128 GiB of blocks.
+    private static final int MAX_OPEN_SEGMENTS = 16 << 10;
 
     private final StoreConfig config;
     private final ReadCache readCache;
-    private final Cache blockCache;
-    private final Cache writeBufferAccount;
-    private final WriteBufferManager writeBuffers;
+    private final int dirs;
+    private final long maxDescriptors;
+    private final Set<DirShare> shares = new HashSet<>(); // Under this.
     private final ScheduledExecutorService executor;
     private final AtomicInteger openStores = new AtomicInteger();
     private boolean closed; // Under this.
 
-    /** INVALID_CONFIG if RocksDB's native library cannot be loaded here. */
+    /** For one data dir. */
     public StoreMemory(StoreConfig config) {
+        this(config, 1);
+    }
+
+    /** INVALID_CONFIG if RocksDB's native library cannot be loaded here. */
+    public StoreMemory(StoreConfig config, int dirs) {
+        this(
+                config,
+                dirs,
+                ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean os
+                        ? os.getMaxFileDescriptorCount()
+                        : Long.MAX_VALUE);
+    }
+
+    StoreMemory(StoreConfig config, int dirs, long maxDescriptors) {
         RocksLibrary.load();
         this.config = config;
         this.readCache = new ReadCache(config.readCacheBytes());
-        this.blockCache = new LRUCache(config.blockCacheBytes(), -1, false, 0.5);
-        // The Java binding wants a cache to charge write buffers to. A cache of its own keeps a
-        // burst of writes from emptying the block cache.
-        this.writeBufferAccount = new LRUCache(config.writeBufferBytes());
-        this.writeBuffers =
-                new WriteBufferManager(config.writeBufferBytes(), writeBufferAccount, false);
+        this.dirs = dirs;
+        this.maxDescriptors = maxDescriptors;
         this.executor =
                 Executors.newSingleThreadScheduledExecutor(
                         task -> {
@@ -58,11 +73,11 @@ public final class StoreMemory implements AutoCloseable {
                 ? Map.of()
                 : Map.of(
                         "block_cache",
-                        blockCache.getUsage(),
+                        shares.stream().mapToLong(dir -> dir.blockCache().getUsage()).sum(),
                         "read_cache",
                         readCache.usedBytes(),
                         "write_buffers",
-                        writeBufferAccount.getUsage());
+                        shares.stream().mapToLong(dir -> dir.writeBuffers().usedBytes()).sum());
     }
 
     StoreConfig config() {
@@ -86,12 +101,38 @@ public final class StoreMemory implements AutoCloseable {
         return readCache;
     }
 
-    Cache blockCache() {
-        return blockCache;
+    long writeBufferBytesPerDir() {
+        return Math.max(MIN_SHARE_BYTES, config.writeBufferBytes() / dirs);
     }
 
-    WriteBufferManager writeBuffers() {
-        return writeBuffers;
+    synchronized DirShare takeShare() {
+        DirShare share =
+                new DirShare(
+                        Math.max(MIN_SHARE_BYTES, config.blockCacheBytes() / dirs),
+                        writeBufferBytesPerDir());
+        shares.add(share);
+        return share;
+    }
+
+    synchronized void giveBack(DirShare share) {
+        if (shares.remove(share)) {
+            share.close();
+        }
+    }
+
+    /** The other half is for logs and connections. */
+    private synchronized long descriptorsPerDir() {
+        return maxDescriptors / 2 / Math.max(dirs, shares.size());
+    }
+
+    /** How many files a RocksDB may keep open that is opened now. */
+    int rocksFilesPerDir() {
+        return (int) Math.min(config.maxOpenFiles(), descriptorsPerDir() / 2);
+    }
+
+    /** How many segments a dir may keep open now, besides the files of its RocksDB. */
+    long segmentFilesBeside(int rocksFiles) {
+        return Math.max(1, Math.min(MAX_OPEN_SEGMENTS, descriptorsPerDir() - rocksFiles));
     }
 
     @Override
@@ -101,9 +142,6 @@ public final class StoreMemory implements AutoCloseable {
         }
         closed = true;
         executor.shutdownNow();
-        writeBuffers.close();
-        writeBufferAccount.close();
-        blockCache.close();
         readCache.close();
     }
 }

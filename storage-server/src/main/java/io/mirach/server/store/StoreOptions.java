@@ -1,6 +1,7 @@
 package io.mirach.server.store;
 
 import io.mirach.server.store.rocks.BackgroundRate;
+import io.mirach.server.store.rocks.WriteBuffers;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,14 +24,18 @@ final class StoreOptions implements AutoCloseable {
     private static final int MAX_RANGE_DELETIONS = 1000;
 
     private final List<RocksObject> kept = new ArrayList<>();
+    private final StoreMemory memory;
+    private final DirShare share;
     private final DBOptions database;
     private final ColumnFamilyOptions chunks;
     private final ColumnFamilyOptions meta;
 
     StoreOptions(StoreMemory memory, BackgroundRate rate) {
-        this.database = kept(databaseOptions(memory, rate));
+        this.memory = memory;
+        this.share = memory.takeShare();
+        this.database = kept(databaseOptions(rate));
         this.chunks =
-                kept(familyOptions(memory))
+                kept(familyOptions())
                         // A search in a write buffer misses the processor's caches at each step:
                         // its keys lie 4 KiB apart.
                         .setMemtableWholeKeyFiltering(true)
@@ -41,10 +46,12 @@ final class StoreOptions implements AutoCloseable {
                         .setBlobCompressionType(CompressionType.NO_COMPRESSION)
                         // Until GarbageCollection finds cause for it.
                         .setEnableBlobGarbageCollection(false)
-                        .setBlobGarbageCollectionForceThreshold(0.5)
-                        // Else each block that is moved is a read of its own.
-                        .setBlobCompactionReadaheadSize(2 << 20);
-        this.meta = kept(familyOptions(memory));
+                        .setBlobGarbageCollectionForceThreshold(0.5);
+        this.meta = kept(familyOptions());
+    }
+
+    WriteBuffers writeBuffers() {
+        return share.writeBuffers();
     }
 
     DBOptions database() {
@@ -69,15 +76,15 @@ final class StoreOptions implements AutoCloseable {
         return options;
     }
 
-    private static DBOptions databaseOptions(StoreMemory memory, BackgroundRate rate) {
+    private DBOptions databaseOptions(BackgroundRate rate) {
         StoreConfig config = memory.config();
         return new DBOptions()
                 .setCreateIfMissing(true)
-                .setWriteBufferManager(memory.writeBuffers())
+                .setWriteBufferManager(share.writeBuffers().manager())
                 .setMaxBackgroundJobs(config.backgroundJobs())
                 // Each column family has one writer: the thread that applies its log.
                 .setAllowConcurrentMemtableWrite(false)
-                .setMaxOpenFiles(config.maxOpenFiles())
+                .setMaxOpenFiles(memory.rocksFilesPerDir())
                 // BackgroundFailures decides what a failed job means. All checksums are verified.
                 .setParanoidChecks(false)
                 // ChunkStores flushes before, while failures are still watched.
@@ -97,10 +104,10 @@ final class StoreOptions implements AutoCloseable {
                 .setKeepLogFileNum(4);
     }
 
-    private ColumnFamilyOptions familyOptions(StoreMemory memory) {
+    private ColumnFamilyOptions familyOptions() {
         BlockBasedTableConfig table =
                 new BlockBasedTableConfig()
-                        .setBlockCache(memory.blockCache())
+                        .setBlockCache(share.blockCache())
                         .setBlockSize(4096)
                         .setFormatVersion(5)
                         .setFilterPolicy(kept(new BloomFilter(10)))
@@ -131,5 +138,6 @@ final class StoreOptions implements AutoCloseable {
     @Override
     public void close() {
         kept.forEach(RocksObject::close);
+        memory.giveBack(share);
     }
 }

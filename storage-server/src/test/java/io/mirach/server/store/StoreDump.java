@@ -36,7 +36,7 @@ public final class StoreDump {
         Map<String, String> dump = new TreeMap<>();
         try (Options options = new Options();
                 DBOptions dbOptions = new DBOptions();
-                SegmentFiles segments = new SegmentFiles(dir.resolve("segments"))) {
+                SegmentFiles segments = new SegmentFiles(dir.resolve("segments"), () -> 64)) {
             List<ColumnFamilyDescriptor> descriptors = new ArrayList<>();
             for (byte[] name : RocksDB.listColumnFamilies(options, dir.toString())) {
                 descriptors.add(new ColumnFamilyDescriptor(name));

@@ -6,11 +6,15 @@ import io.mirach.model.LayerId;
 import io.mirach.raft.LogPosition;
 import io.netty.buffer.Unpooled;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.rocksdb.Env;
+import org.rocksdb.Priority;
 
 class StoreMemoryTest {
     private static final long MIB = 1 << 20;
@@ -62,5 +66,32 @@ class StoreMemoryTest {
     @Test
     void thisSystemTellsWhatIsResident() {
         assertThat(FreedMemory.resident().orElseThrow()).isGreaterThan(10 * MIB);
+    }
+
+    @Test
+    void eachDirHasItsOwnMemoryAndThreads() {
+        try (StoreMemory memory = new StoreMemory(StoreConfigs.unflushed(), 4)) {
+            List<DirShare> shares = Stream.generate(memory::takeShare).limit(5).toList();
+            assertThat(memory.writeBufferBytesPerDir()).isEqualTo(4 * MIB);
+            assertThat(shares).extracting(DirShare::writeBuffers).doesNotHaveDuplicates();
+            assertThat(Env.getDefault().getBackgroundThreads(Priority.HIGH))
+                    .isGreaterThanOrEqualTo(5);
+            assertThat(Env.getDefault().getBackgroundThreads(Priority.LOW))
+                    .isGreaterThanOrEqualTo(10);
+            shares.forEach(memory::giveBack);
+        }
+        assertThat(StoreConfig.defaults(12).blockCacheBytes()).isEqualTo(384 * MIB);
+        assertThat(StoreConfig.defaults(12).writeBufferBytes()).isEqualTo(768 * MIB);
+    }
+
+    @Test
+    void theDirsShareHalfOfTheDescriptorsAlsoWithOneThatComesLater() {
+        try (StoreMemory memory = new StoreMemory(StoreConfigs.unflushed(), 3, 1200)) {
+            assertThat(memory.rocksFilesPerDir()).isEqualTo(100);
+            assertThat(memory.segmentFilesBeside(100)).isEqualTo(100);
+            List<DirShare> shares = Stream.generate(memory::takeShare).limit(4).toList();
+            assertThat(memory.segmentFilesBeside(100)).isEqualTo(50);
+            shares.forEach(memory::giveBack);
+        }
     }
 }

@@ -70,6 +70,11 @@ public final class StoreException extends RuntimeException {
         return error != null && SHORTAGE.matcher(error).find();
     }
 
+    /** The same of this failure. */
+    public boolean isShortage() {
+        return isShortage(getMessage());
+    }
+
     public static boolean isNoSpace(RocksDBException e) {
         return e.getStatus() != null && e.getStatus().getSubCode() == Status.SubCode.NoSpace;
     }

@@ -47,6 +47,9 @@ public final class GarbageCollection {
     // nearly as much garbage all the time, and snapshots are deleted each hour.
     private static final long REWRITE_BYTES = 8 << 20;
     private static final double MUCH_GARBAGE_WHEN_LOW = 0.05;
+    private static final long ALL_READ_AHEAD_BYTES = 64 << 20;
+    private static final long MAX_READ_AHEAD_BYTES = 2 << 20;
+    private static final long MIN_READ_AHEAD_BYTES = 16 << 10;
 
     private final ColumnFamily family;
     private final FreeSpace freeSpace;
@@ -54,6 +57,7 @@ public final class GarbageCollection {
     // Under this.
     private Effort effort = Effort.NONE;
     private double oldestPart;
+    private long readAhead;
     private boolean held;
     // All below confined to the reclaimer's thread. The last key of what was compacted in the round
     // under way; null if none is.
@@ -66,7 +70,7 @@ public final class GarbageCollection {
         this.freeSpace = freeSpace;
         this.keyFiles = new KeyFiles(family);
         // A column family that was open before has what was set then.
-        family.setBlobCollection(false, 0, false, false);
+        family.setBlobCollection(false, 0, false, false, 0);
     }
 
     /** Nothing is collected while this is held. What is under way goes on. */
@@ -202,7 +206,7 @@ public final class GarbageCollection {
      * than the average.
      */
     private double affordablePart() {
-        long files = family.property("rocksdb.num-blob-files");
+        long files = blobFiles();
         long bytes = blobBytes();
         double roomBytes = freeSpace.usableBytes() / 2.0;
         if (bytes <= roomBytes) {
@@ -220,13 +224,30 @@ public final class GarbageCollection {
     /** Under this. */
     private void set(Effort next, double affordablePart) {
         double part = Math.min(next.ageCutoff, affordablePart);
+        long ahead = readAheadBytes((long) Math.ceil(part * blobFiles()));
         // Each change is written to disk, so a part that could be larger by now does not count.
-        if (next != effort || part < oldestPart || next == Effort.ALL) {
+        if (next != effort || part < oldestPart || ahead != readAhead || next == Effort.ALL) {
             // Any compaction would move as much, at once, and some come with each few flushes.
-            family.setBlobCollection(part > 0, part, next.forced, next == Effort.ALL);
+            family.setBlobCollection(part > 0, part, next.forced, next == Effort.ALL, ahead);
+            readAhead = ahead;
             effort = next;
             oldestPart = part;
         }
+    }
+
+    /**
+     * Without read-ahead, each block that is moved is a read of its own. But a compaction keeps a
+     * buffer for every file until it ends. A power of two, so that it seldom changes.
+     */
+    static long readAheadBytes(long collectedFiles) {
+        long each = collectedFiles == 0 ? 0 : ALL_READ_AHEAD_BYTES / collectedFiles;
+        return each < MIN_READ_AHEAD_BYTES
+                ? 0
+                : Math.min(MAX_READ_AHEAD_BYTES, Long.highestOneBit(each));
+    }
+
+    private long blobFiles() {
+        return family.property("rocksdb.num-blob-files");
     }
 
     private long garbageBytes() {

@@ -72,7 +72,8 @@ public final class PatchReader implements AutoCloseable {
                 : StoredBlock.DAMAGED;
     }
 
-    private StoredBlock readLogged(LoggedBlock place, ByteBuf into) {
+    /** The same for a block that lies in the log. */
+    public StoredBlock readLogged(LoggedBlock place, ByteBuf into) {
         try {
             return segments.read(place, 1, into, 0)
                             && Checksum.of(into, 0, Block.BYTES) == place.crc()

@@ -8,6 +8,7 @@ import io.mirach.server.store.format.AdmissionRecord;
 import io.mirach.server.store.format.ChunkKeys;
 import io.mirach.server.store.format.ExtentRecord;
 import io.mirach.server.store.format.LayerRecord;
+import io.mirach.server.store.format.LoggedStripe;
 import io.mirach.server.store.format.SnapshotRecord;
 import io.mirach.server.store.format.VolumeRecord;
 import io.mirach.server.store.format.WriteWindow;
@@ -89,7 +90,7 @@ public final class RecordReader {
      * @param max how many to look for
      */
     public List<Long> extents(LayerId layer, long from, int max) {
-        return family.call(
+        return family.callPatiently(
                 "scan of extents",
                 (db, handle) -> {
                     List<Long> extents = new ArrayList<>();
@@ -116,7 +117,7 @@ public final class RecordReader {
 
     /** The keys of a volume's windows of one epoch. */
     public List<byte[]> windows(VolumeId volume, Epoch epoch) {
-        return family.call(
+        return family.callPatiently(
                 "scan of windows",
                 (db, handle) -> {
                     List<byte[]> keys = new ArrayList<>();
@@ -134,11 +135,23 @@ public final class RecordReader {
                 });
     }
 
+    /** Brings the records that a write of this block looks at into RocksDB's cache. */
+    public void warm(LayerId layer, long block, int blocksPerExtent) {
+        family.call(
+                "get",
+                (db, handle) -> {
+                    db.get(handle, ChunkKeys.extent(layer.value(), block / blocksPerExtent));
+                    return db.get(
+                            handle,
+                            ChunkKeys.loggedStripe(layer.value(), LoggedStripe.number(block)));
+                });
+    }
+
     private byte[] get(byte[] recordKey) {
         byte[] value = recent.value(recordKey);
         return value != null
                 ? value
-                : family.call("get", (db, handle) -> db.get(handle, recordKey));
+                : family.callPatiently("get", (db, handle) -> db.get(handle, recordKey));
     }
 
     /** Visits the records of a type: the fields of the key, and the value. */

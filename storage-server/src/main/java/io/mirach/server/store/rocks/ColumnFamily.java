@@ -5,9 +5,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BiFunction;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.CompactRangeOptions.BottommostLevelCompaction;
@@ -40,10 +43,13 @@ public final class ColumnFamily implements AutoCloseable {
      */
     private record Held(long sequence, long segment) {}
 
+    private static final long SHORTAGE_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
     private final String name;
     private final RocksDB db;
     private final ColumnFamilyHandle handle;
     private final BackgroundRate rate;
+    private final WriteBuffers buffers;
     private final UnreadableFamilies unreadable;
     private final BackgroundFailures failures;
     private final Runnable onClose;
@@ -71,6 +77,7 @@ public final class ColumnFamily implements AutoCloseable {
             RocksDB db,
             ColumnFamilyHandle handle,
             BackgroundRate rate,
+            WriteBuffers buffers,
             UnreadableFamilies unreadable,
             BackgroundFailures failures,
             Runnable onClose) {
@@ -80,6 +87,7 @@ public final class ColumnFamily implements AutoCloseable {
         this.db = db;
         this.handle = handle;
         this.rate = rate;
+        this.buffers = buffers;
         this.onClose = onClose;
     }
 
@@ -93,6 +101,31 @@ public final class ColumnFamily implements AutoCloseable {
      */
     public <T> T call(String what, NativeCall<T> work) {
         return run(what, work, StoreException::ofRead);
+    }
+
+    /**
+     * Repeats a read for as long as the process lacks descriptors or memory, or until this is
+     * closing. For apply, which cannot leave an entry half done.
+     */
+    public <T> T patiently(Supplier<T> read) {
+        while (true) {
+            try {
+                return read.get();
+            } catch (StoreException e) {
+                if (!e.isShortage()
+                        || closing
+                        || failures.fatal().isPresent()
+                        || Thread.currentThread().isInterrupted()) {
+                    throw e;
+                }
+                LockSupport.parkNanos(SHORTAGE_PAUSE_NANOS);
+            }
+        }
+    }
+
+    /** {@link #call}, {@link #patiently}: the work must bear being repeated. */
+    public <T> T callPatiently(String what, NativeCall<T> work) {
+        return patiently(() -> call(what, work));
     }
 
     /** For reads of the newest state, within a {@link #call}. Shared: must not be changed. */
@@ -227,6 +260,14 @@ public final class ColumnFamily implements AutoCloseable {
         change(
                 "write",
                 (openDb, openHandle) -> {
+                    if (buffers.isOverdrawn(openDb)) {
+                        rate.hurry();
+                        try {
+                            openDb.flush(flushOptions, openHandle);
+                        } finally {
+                            rate.endHurry();
+                        }
+                    }
                     // Within the call: who waits for close with this lock would hold up a
                     // committer,
                     // for which close waits.
@@ -309,9 +350,14 @@ public final class ColumnFamily implements AutoCloseable {
      * @param oldestPart of the blob files, from 0 to 1: out of these they move what lives
      * @param forced whether some begin only for that, while half of what the oldest hold is garbage
      * @param onlyAsked whether none begins but those that are asked for
+     * @param readAheadBytes in each of those files
      */
     public void setBlobCollection(
-            boolean enabled, double oldestPart, boolean forced, boolean onlyAsked) {
+            boolean enabled,
+            double oldestPart,
+            boolean forced,
+            boolean onlyAsked,
+            long readAheadBytes) {
         change(
                 "change of blob collection",
                 (openDb, openHandle) -> {
@@ -321,6 +367,7 @@ public final class ColumnFamily implements AutoCloseable {
                                     .setEnableBlobGarbageCollection(enabled)
                                     .setBlobGarbageCollectionAgeCutoff(oldestPart)
                                     .setBlobGarbageCollectionForceThreshold(forced ? 0.5 : 1)
+                                    .setBlobCompactionReadaheadSize(readAheadBytes)
                                     .setDisableAutoCompactions(onlyAsked || !compacts())
                                     .build());
                     return null;
@@ -333,7 +380,7 @@ public final class ColumnFamily implements AutoCloseable {
      */
     public void endCompactions() {
         compacts = false;
-        setBlobCollection(false, 0, false, true);
+        setBlobCollection(false, 0, false, true, 0);
     }
 
     public boolean compacts() {

@@ -164,7 +164,7 @@ public final class LoggedStripes {
 
     /** Those stripes from a number to another, exclusive, that have places. Any thread may ask. */
     List<LoggedStripe> stored(long layer, long first, long end) {
-        return family.call(
+        return family.callPatiently(
                 "scan",
                 (db, handle) -> {
                     List<LoggedStripe> stripes = new ArrayList<>();
@@ -230,7 +230,7 @@ public final class LoggedStripes {
 
     /** A stripe as it is stored. Any thread may ask. */
     public LoggedStripe stored(long layer, long number) {
-        return family.call(
+        return family.callPatiently(
                 "get",
                 (db, handle) -> {
                     try (ReadOptions options = new ReadOptions()) {

@@ -1,12 +1,10 @@
 package io.mirach.server.store.segment;
 
-import com.sun.management.UnixOperatingSystemMXBean;
 import io.mirach.raft.DurableFiles;
 import io.mirach.raft.LogSegment;
 import io.mirach.server.store.failure.StoreException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.ClosedChannelException;
@@ -26,6 +24,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,34 +35,23 @@ import org.slf4j.LoggerFactory;
  */
 public final class SegmentFiles implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentFiles.class);
-    // Segments are small: so many are 128 GiB of blocks.
-    private static final int MAX_OPEN = 16 << 10;
-    private static final int MAX_PART_OF_LIMIT = 4;
-
     private static final String DROPPED = "dropped-";
 
     private record Segment(String family, long number) {}
 
     private final Path root;
-    private final long maxOpen;
+    private final LongSupplier maxOpen;
     private final ConcurrentMap<Segment, FileChannel> open = new ConcurrentHashMap<>();
     private final Set<Segment> leaving = ConcurrentHashMap.newKeySet();
     private final Queue<Segment> byAge = new ConcurrentLinkedQueue<>();
 
-    public SegmentFiles(Path root) throws IOException {
-        this(root, maxOpen());
-    }
-
-    SegmentFiles(Path root, long maxOpen) throws IOException {
+    /**
+     * @param maxOpen asked whenever a segment is opened
+     */
+    public SegmentFiles(Path root, LongSupplier maxOpen) throws IOException {
         this.root = root;
         this.maxOpen = maxOpen;
         Files.createDirectories(root);
-    }
-
-    private static long maxOpen() {
-        return ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean os
-                ? Math.min(MAX_OPEN, os.getMaxFileDescriptorCount() / MAX_PART_OF_LIMIT)
-                : MAX_OPEN;
     }
 
     /** The folders that belong to none of these column families. */
@@ -153,6 +141,9 @@ public final class SegmentFiles implements AutoCloseable {
                 // It cannot be opened, say for want of descriptors: nothing is known to be damaged.
                 throw new StoreException("cannot open " + key, e);
             } catch (IOException e) {
+                if (StoreException.isShortage(e.getMessage())) {
+                    throw new StoreException("cannot read " + key, e);
+                }
                 // A bad sector is damage, which other replicas repair, and not the end of the disk.
                 LOG.warn("{} cannot be read at {}: {}", key, offset, e.toString());
                 return false;
@@ -194,7 +185,7 @@ public final class SegmentFiles implements AutoCloseable {
     }
 
     private void closeEldest() throws IOException {
-        while (open.size() > maxOpen) {
+        while (open.size() > maxOpen.getAsLong()) {
             Segment eldest = byAge.poll();
             if (eldest == null) {
                 return;

@@ -62,6 +62,16 @@ class GarbageCollectionTest {
     }
 
     @Test
+    void theFilesThatAreCollectedShareTheReadAhead() {
+        assertThat(GarbageCollection.readAheadBytes(1)).isEqualTo(2 << 20);
+        assertThat(GarbageCollection.readAheadBytes(4097)).isZero();
+        for (long files = 32; files <= 4096; files++) {
+            assertThat(files * GarbageCollection.readAheadBytes(files))
+                    .isBetween(32L << 20, 64L << 20);
+        }
+    }
+
+    @Test
     void overwritingInOrderMovesNothing() {
         for (int round = 0; round < 6; round++) {
             overwriteAllInOrder();

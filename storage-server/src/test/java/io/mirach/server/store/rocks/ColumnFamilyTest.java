@@ -1,14 +1,20 @@
 package io.mirach.server.store.rocks;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.mirach.server.store.failure.StoreException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Iterator;
+import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.Status;
 import org.rocksdb.WriteBatch;
 
 class ColumnFamilyTest {
@@ -35,6 +41,48 @@ class ColumnFamilyTest {
             committer.start();
             committer.join(Duration.ofSeconds(20).toMillis());
             assertThat(committer.isAlive()).isFalse();
+        }
+    }
+
+    @Test
+    void writersWaitWhileFlushesHangAndTheBuffersAreOverdrawn() throws Exception {
+        try (TestFamily opened = new TestFamily(dir);
+                ColumnFamily family = opened.family();
+                WriteBatch batch = new WriteBatch()) {
+            batch.put(new byte[1], new byte[1 << 20]);
+            opened.db.pauseBackgroundWork();
+            Thread writer =
+                    new Thread(() -> IntStream.range(0, 32).forEach(i -> family.write(batch)));
+            writer.start();
+            try {
+                await().until(
+                                () ->
+                                        family.rate().limiter().getBytesPerSecond()
+                                                == BackgroundRate.UNLIMITED);
+                assertThat(opened.buffers.usedBytes()).isBetween(20L << 20, 23L << 20);
+            } finally {
+                opened.db.continueBackgroundWork();
+                writer.join();
+            }
+            assertThat(family.sequence()).isEqualTo(32);
+        }
+    }
+
+    @Test
+    void onlyAReadThatLacksDescriptorsOrMemoryIsRepeated() throws Exception {
+        try (TestFamily opened = new TestFamily(dir);
+                ColumnFamily family = opened.family()) {
+            Iterator<String> errors =
+                    List.of("Too many open files", "Cannot allocate memory", "Input/output error")
+                            .iterator();
+            ColumnFamily.NativeCall<Void> read =
+                    (db, handle) -> {
+                        throw new RocksDBException(
+                                new Status(
+                                        Status.Code.IOError, Status.SubCode.None, errors.next()));
+                    };
+            assertThatThrownBy(() -> family.callPatiently("get", read))
+                    .hasMessageContaining("Input/output error");
         }
     }
 

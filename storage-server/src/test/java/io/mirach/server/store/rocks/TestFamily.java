@@ -13,8 +13,9 @@ import org.rocksdb.RocksDBException;
 public final class TestFamily implements AutoCloseable {
     private final FreeSpace freeSpace;
     private final BackgroundRate rate;
+    final WriteBuffers buffers;
     private final Options options;
-    private final RocksDB db;
+    final RocksDB db;
     private final BackgroundFailures failures;
     private final ColumnFamily family;
 
@@ -23,7 +24,8 @@ public final class TestFamily implements AutoCloseable {
         UnreadableFamilies unreadable = new UnreadableFamilies(dir);
         freeSpace = TestDisks.of(dir, () -> Long.MAX_VALUE, 0, 0);
         rate = new BackgroundRate(1 << 20, freeSpace, System::nanoTime);
-        options = new Options().setCreateIfMissing(true);
+        buffers = new WriteBuffers(4 << 20);
+        options = new Options().setCreateIfMissing(true).setWriteBufferManager(buffers.manager());
         db = RocksDB.open(options, dir.toString());
         failures =
                 new BackgroundFailures(db, dir, unreadable, freeSpace, StoreFailureListener.NONE);
@@ -33,6 +35,7 @@ public final class TestFamily implements AutoCloseable {
                         db,
                         db.getDefaultColumnFamily(),
                         rate,
+                        buffers,
                         unreadable,
                         failures,
                         () -> {});
@@ -48,6 +51,7 @@ public final class TestFamily implements AutoCloseable {
         failures.close();
         db.close();
         options.close();
+        buffers.close();
         rate.close();
         freeSpace.close();
     }

@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.server.store.format.LoggedBlock;
 import io.mirach.server.store.format.LoggedStripe;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class LiveBlocksTest {
@@ -49,5 +52,36 @@ class LiveBlocksTest {
         liveBlocks.changed(NONE, stripe(5, 32));
         liveBlocks.changed(null, stripe(9, 32));
         assertThat(liveBlocks.emptied()).isEmpty();
+    }
+
+    @Test
+    void aTebibyteOfSegmentsTakesTwoMebibytesWhileTheyComeAndGo() {
+        int kept = 131_072;
+        for (int segment = 0; segment < 2 * kept; segment++) {
+            liveBlocks.changed(NONE, stripe(segment, 1));
+            liveBlocks.forget(segment - kept);
+        }
+        assertThat(liveBlocks.bytes()).isLessThan(2 << 20);
+    }
+
+    @Test
+    void segmentsInAnyOrderAreCountedAsByAMap() {
+        Random random = new Random(1);
+        Map<Long, Integer> counts = new TreeMap<>();
+        for (int step = 0; step < 2000; step++) {
+            long from = random.nextInt(100);
+            long to = random.nextInt(100);
+            long gone = random.nextInt(100);
+            liveBlocks.changed(stripe(from, 1), stripe(to, 1));
+            liveBlocks.forget(gone);
+            counts.merge(from, -1, Integer::sum);
+            counts.merge(to, 1, Integer::sum);
+            counts.remove(gone);
+            assertThat(liveBlocks.emptied())
+                    .isEqualTo(
+                            counts.keySet().stream()
+                                    .filter(each -> counts.get(each) == 0)
+                                    .toList());
+        }
     }
 }

@@ -65,7 +65,7 @@ class SegmentFilesTest {
         Path folder = Files.createDirectories(root.resolve(FAMILY));
         byte[] old = filled(1);
         ExecutorService readers = Executors.newFixedThreadPool(READERS);
-        try (SegmentFiles files = new SegmentFiles(root)) {
+        try (SegmentFiles files = new SegmentFiles(root, () -> 64)) {
             for (long segment = 0; segment < SEGMENTS; segment++) {
                 Files.write(folder.resolve(Long.toString(segment)), old);
                 long number = segment;
@@ -86,7 +86,7 @@ class SegmentFilesTest {
     @Test
     void droppedGroupsDoNotCountForWhatMayBeOpen() throws Exception {
         int maxOpen = 10;
-        try (SegmentFiles files = new SegmentFiles(root, maxOpen)) {
+        try (SegmentFiles files = new SegmentFiles(root, () -> maxOpen)) {
             for (int group = 0; group < 4; group++) {
                 String family = "pg-" + group;
                 Path folder = Files.createDirectories(root.resolve(family));
@@ -150,7 +150,7 @@ class SegmentFilesTest {
                     }
                 };
         ExecutorService threads = Executors.newFixedThreadPool(2);
-        try (SegmentFiles files = new SegmentFiles(root)) {
+        try (SegmentFiles files = new SegmentFiles(root, () -> 64)) {
             KeptSegments kept = new KeptSegments(files, FAMILY);
             assertThat(kept.keep(log)).isTrue();
             assertThat(kept.bytes()).isPositive();

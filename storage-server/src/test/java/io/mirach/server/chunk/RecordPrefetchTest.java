@@ -1,0 +1,71 @@
+package io.mirach.server.chunk;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mirach.model.LayerId;
+import io.mirach.server.store.StoreConfigs;
+import io.netty.buffer.ByteBuf;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class RecordPrefetchTest {
+    private final AtomicLong nanos = new AtomicLong();
+    private final List<Long> fetched = new ArrayList<>();
+    private long readNanos;
+    private Replica replica;
+    private final RecordPrefetch prefetch = new RecordPrefetch(this::warm, nanos::get);
+
+    @BeforeEach
+    void open(@TempDir Path dir) {
+        replica = new Replica(dir, StoreConfigs.unflushed());
+        replica.apply(Commands.open(Commands.VOLUME, Commands.HEAD));
+        prefetch.use(Runnable::run);
+    }
+
+    @AfterEach
+    void close() {
+        replica.close();
+    }
+
+    @Test
+    void recordsAreFetchedForAsLongAsTheyComeFromTheDisk() {
+        prefetch.timed(nanos::incrementAndGet);
+        append(1);
+        assertThat(fetched).isEmpty();
+
+        readNanos = RecordPrefetch.SLOW_NANOS;
+        prefetch.timed(() -> nanos.addAndGet(readNanos));
+        append(10);
+        assertThat(fetched).hasSize(20).startsWith(3L, 40L);
+
+        readNanos = 1;
+        append(10 * RecordPrefetch.FETCHES_PER_SLOW_READ);
+        fetched.clear();
+        append(1);
+        assertThat(fetched).isEmpty();
+    }
+
+    private void warm(LayerId layer, long block, int blocksPerExtent) {
+        replica.machine.store().warm(layer, block, blocksPerExtent);
+        fetched.add(block);
+        nanos.addAndGet(readNanos);
+    }
+
+    private void append(int times) {
+        List<ByteBuf> entry =
+                List.of(
+                        Commands.write(3 * 4096, 1, Commands.filled(4096, 1)),
+                        Commands.keep(0),
+                        Commands.zero(40 * 4096, 1, 4096));
+        for (int i = 0; i < times; i++) {
+            prefetch.appended(() -> entry, replica.machine.tables());
+        }
+        entry.forEach(ByteBuf::release);
+    }
+}
