@@ -6,6 +6,9 @@
  *     cut SEED    the power fails now: what is lost is drawn from SEED, said in one line, and the process ends
  *                 with the mount dead; started again, it shows what was left
  *     forget DIR  the next sync of a changed file below DIR fails with EIO, said in one line: see below
+ *     fail        reads, writes, syncs and new names fail with EIO from now on
+ *     hang        they and all look-ups wait, until the next order
+ *     heal        ends both
  *     (its end)   everything is kept, unmounted, and linked into MOUNTPOINT as ordinary files
  *
  * What it models is ext4 (data=ordered, delayed allocation), without its leniencies:
@@ -96,6 +99,7 @@ static struct change *journal;
 static size_t journal_count, journal_room;
 static long operations;
 static fuse_ino_t failing; /* the next sync below this directory fails; 0: none does */
+static _Atomic int broken;
 static int store;
 static const char *mountpoint;
 
@@ -548,8 +552,24 @@ static int is_below(fuse_ino_t dir, fuse_ino_t ino) {
 static void *obey(void *unused) {
     char line[128], path[128];
     unsigned long long its_seed;
-    while (fgets(line, sizeof line, stdin) != NULL) {
-        if (sscanf(line, "cut %llu", &its_seed) == 1) {
+    int hangs = 0;
+    for (;;) {
+        char *order = fgets(line, sizeof line, stdin);
+        if (hangs) {
+            hangs = 0;
+            pthread_mutex_unlock(&lock);
+        }
+        if (order == NULL) {
+            break;
+        }
+        if (strcmp(line, "hang\n") == 0) {
+            hangs = 1;
+            pthread_mutex_lock(&lock);
+        } else if (strcmp(line, "fail\n") == 0) {
+            broken = 1;
+        } else if (strcmp(line, "heal\n") == 0) {
+            broken = 0;
+        } else if (sscanf(line, "cut %llu", &its_seed) == 1) {
             cut(its_seed);
         } else if (sscanf(line, "forget %127s", path) == 1) {
             pthread_mutex_lock(&lock);
@@ -570,6 +590,14 @@ static void *obey(void *unused) {
 }
 
 /* --- the file system ------------------------------------------------------------------------ */
+
+static int refused(fuse_req_t req) {
+    int is_broken = broken;
+    if (is_broken) {
+        fuse_reply_err(req, EIO);
+    }
+    return is_broken;
+}
 
 static void stat_of(fuse_ino_t ino, struct stat *st) {
     struct inode *i = inode_at(ino);
@@ -654,6 +682,9 @@ static fuse_ino_t create(fuse_ino_t parent, const char *name, mode_t mode) {
 }
 
 static void fs_mkdir(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode) {
+    if (refused(req)) {
+        return;
+    }
     pthread_mutex_lock(&lock);
     struct fuse_entry_param e = entry_of(create(parent, name, S_IFDIR | (mode & 0777)));
     pthread_mutex_unlock(&lock);
@@ -662,6 +693,9 @@ static void fs_mkdir(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t
 
 static void fs_create(
         fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode, struct fuse_file_info *fi) {
+    if (refused(req)) {
+        return;
+    }
     pthread_mutex_lock(&lock);
     fuse_ino_t ino = create(parent, name, S_IFREG | (mode & 0777));
     inode_at(ino)->opens++;
@@ -689,6 +723,9 @@ static void remove_name(fuse_req_t req, fuse_ino_t parent, const char *name) {
 
 static void fs_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_ino_t to_parent,
         const char *to_name, unsigned flags) {
+    if (refused(req)) {
+        return;
+    }
     int error = 0;
     pthread_mutex_lock(&lock);
     struct entry *found = find(&inode_at(parent)->visible, name);
@@ -712,6 +749,9 @@ static void fs_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_
 }
 
 static void fs_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent, const char *name) {
+    if (refused(req)) {
+        return;
+    }
     struct fuse_entry_param e;
     pthread_mutex_lock(&lock);
     int exists = find(&inode_at(parent)->visible, name) != NULL;
@@ -746,6 +786,9 @@ static void fs_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi
 }
 
 static void fs_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t at, struct fuse_file_info *fi) {
+    if (refused(req)) {
+        return;
+    }
     (void)fi;
     pthread_mutex_lock(&lock);
     int fd = inode_at(ino)->fd;
@@ -762,6 +805,9 @@ static void fs_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t at, struc
 
 static void fs_write(fuse_req_t req, fuse_ino_t ino, const char *bytes, size_t size, off_t at,
         struct fuse_file_info *fi) {
+    if (refused(req)) {
+        return;
+    }
     (void)fi;
     pthread_mutex_lock(&lock);
     struct inode *i = inode_at(ino);
@@ -786,6 +832,9 @@ static void fs_write(fuse_req_t req, fuse_ino_t ino, const char *bytes, size_t s
 }
 
 static void fs_fsync(fuse_req_t req, fuse_ino_t ino, int only_data, struct fuse_file_info *fi) {
+    if (refused(req)) {
+        return;
+    }
     (void)fi;
     pthread_mutex_lock(&lock);
     struct inode *i = inode_at(ino);
@@ -809,6 +858,9 @@ static void fs_fsync(fuse_req_t req, fuse_ino_t ino, int only_data, struct fuse_
 }
 
 static void fs_fsyncdir(fuse_req_t req, fuse_ino_t ino, int only_data, struct fuse_file_info *fi) {
+    if (refused(req)) {
+        return;
+    }
     (void)ino;
     (void)only_data;
     (void)fi;

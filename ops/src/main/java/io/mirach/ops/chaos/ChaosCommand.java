@@ -2,6 +2,7 @@ package io.mirach.ops.chaos;
 
 import io.mirach.cli.CliClock;
 import io.mirach.cli.ExitCode;
+import io.mirach.ops.chaos.cluster.Cluster;
 import io.mirach.ops.chaos.fault.Fault;
 import io.mirach.ops.chaos.fault.Faults;
 import io.mirach.ops.chaos.members.MembersCommand;
@@ -100,6 +101,13 @@ final class ChaosCommand implements Callable<Integer> {
     int nodes;
 
     @Option(
+            names = "--disks",
+            paramLabel = "N",
+            defaultValue = "1",
+            description = "Data dirs of each node, 1 to 4. Default: ${DEFAULT-VALUE}.")
+    int disks;
+
+    @Option(
             names = "--keep",
             paramLabel = "DIR",
             description =
@@ -157,6 +165,11 @@ final class ChaosCommand implements Callable<Integer> {
                     ErrorCode.INVALID_ARGUMENT,
                     "--seconds, --minutes and --strikes must be 0 or more, --nodes 3 or more");
         }
+        if (disks < 1 || disks > Cluster.MAX_DIRS_PER_NODE) {
+            throw new MirachException(
+                    ErrorCode.INVALID_ARGUMENT,
+                    "--disks must be 1 to " + Cluster.MAX_DIRS_PER_NODE);
+        }
         Workloads.check(workload);
         List<Fault> chosen = Faults.parse(faults);
         return new ChaosSettings(
@@ -164,7 +177,8 @@ final class ChaosCommand implements Callable<Integer> {
                 length.time(),
                 strikes,
                 nodes,
-                3,
+                disks,
+                Math.max(3, 2 * disks),
                 closed,
                 workload,
                 chosen,
@@ -215,6 +229,8 @@ final class ChaosCommand implements Callable<Integer> {
                 + faults
                 + " --nodes "
                 + nodes
+                + " --disks "
+                + disks
                 + (closed ? " --closed" : "");
     }
 

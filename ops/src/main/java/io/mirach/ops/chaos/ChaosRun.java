@@ -118,10 +118,16 @@ final class ChaosRun {
         }
     }
 
+    private Optional<String> unsuited(Fault fault) {
+        return fault.suitsDisks(settings.disks())
+                ? Workloads.unsuited(settings.workload(), fault)
+                : Optional.of("it needs --disks " + (settings.disks() == 1 ? "2 or more" : "1"));
+    }
+
     private Cluster newCluster() {
         Set<Gear> gear =
                 settings.faults().stream()
-                        .filter(fault -> Workloads.unsuited(settings.workload(), fault).isEmpty())
+                        .filter(fault -> unsuited(fault).isEmpty())
                         .flatMap(fault -> fault.gear().stream())
                         .collect(Collectors.toSet());
         if (gear.contains(Gear.HOST_NAMES)) {
@@ -135,6 +141,7 @@ final class ChaosRun {
         return new Cluster(
                 network,
                 settings.nodes(),
+                settings.disks(),
                 settings.placementGroups(),
                 Equipment.build(settings.launcher(), settings.folder(), gear),
                 clock);
@@ -143,9 +150,7 @@ final class ChaosRun {
     private List<Violation> breakIt(Cluster started) throws InterruptedException {
         List<Fault> faults = new ArrayList<>();
         for (Fault fault : settings.faults()) {
-            Optional<String> why =
-                    Workloads.unsuited(settings.workload(), fault)
-                            .or(() -> fault.unavailable(started));
+            Optional<String> why = unsuited(fault).or(() -> fault.unavailable(started));
             why.ifPresent(reason -> skipped.put(fault.name(), reason));
             if (why.isEmpty()) {
                 faults.add(fault);

@@ -13,6 +13,7 @@ import java.util.List;
  * @param time at least so long
  * @param strikes and until each fault struck at least so often
  * @param nodes storage nodes, 3 or more
+ * @param disks data dirs of each node
  * @param placementGroups in which the blocks lie
  * @param closed see {@link Cluster#startClosed}
  * @param workload see {@link Workloads}
@@ -25,6 +26,7 @@ record ChaosSettings(
         Duration time,
         int strikes,
         int nodes,
+        int disks,
         int placementGroups,
         boolean closed,
         String workload,

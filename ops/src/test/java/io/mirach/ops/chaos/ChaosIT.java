@@ -100,6 +100,7 @@ class ChaosIT {
                         Duration.ZERO,
                         1,
                         3,
+                        1,
                         3,
                         closed,
                         workload,

@@ -41,6 +41,8 @@ public final class Cluster implements AutoCloseable {
     /** What takes longer does not happen. */
     public static final Duration LIMIT = Duration.ofMinutes(3);
 
+    public static final int MAX_DIRS_PER_NODE = 4;
+
     // Afterwards it is ordered anew: a replica that was restarted knows nothing of it.
     private static final Duration COMPARISON_LIMIT = Duration.ofSeconds(20);
     private static final Duration LOOK_INTERVAL = Duration.ofMillis(50);
@@ -59,9 +61,20 @@ public final class Cluster implements AutoCloseable {
     private volatile Optional<Credentials> administrator = Optional.empty();
     private volatile AdminClient admin;
 
+    /** With one data dir for each node. */
     public Cluster(
             Network network,
             int nodeCount,
+            int placementGroups,
+            Equipment equipment,
+            CliClock clock) {
+        this(network, nodeCount, 1, placementGroups, equipment, clock);
+    }
+
+    public Cluster(
+            Network network,
+            int nodeCount,
+            int dirsPerNode,
             int placementGroups,
             Equipment equipment,
             CliClock clock) {
@@ -70,7 +83,7 @@ public final class Cluster implements AutoCloseable {
         this.placementGroups = placementGroups;
         this.clock = clock;
         for (int number = 1; number <= nodeCount; number++) {
-            nodes.add(new ClusterNode(number, network, equipment));
+            nodes.add(new ClusterNode(number, dirsPerNode, network, equipment));
         }
         this.admin = clientOf(endpoints());
     }

@@ -19,11 +19,13 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** A storage node as a process of its own. Confined to one thread, except {@link #destroy}. */
 public final class ClusterNode {
     public static final int MAX_HEAP_MIB = 192;
+    private static final int HEAP_MIB_PER_FURTHER_DIR = 96;
 
     /**
      * Of its disk, if {@link SmallDisk} is possible: it keeps back half of so small a one at most.
@@ -34,8 +36,7 @@ public final class ClusterNode {
     private static final Pattern QUARANTINED =
             Pattern.compile("/raft/(?:lost|replaced)-([0-9a-f-]{36}-[0-9T.]+Z)");
     // Nodes are young when they are killed, and several share a core: the quick compiler is enough.
-    private static final String JAVA_OPTIONS =
-            "-XX:TieredStopAtLevel=1 -Xms" + MAX_HEAP_MIB + "m -Xmx" + MAX_HEAP_MIB + "m";
+    private static final String JAVA_OPTIONS = "-XX:TieredStopAtLevel=1 -Xms%1$dm -Xmx%1$dm";
 
     private final int number;
     private final Path log;
@@ -44,7 +45,9 @@ public final class ClusterNode {
     private final List<String> command;
     private final Equipment equipment;
     private final Optional<SmallDisk> smallDisk;
-    private final Optional<PowerLossDisk> powerLossDisk;
+    private final List<Path> dataDirs;
+    // Empty unless a fault asks for them.
+    private final List<PowerLossDisk> disks;
     private volatile Optional<Process> process = Optional.empty();
     // Until it is killed on purpose.
     private boolean shouldRun;
@@ -53,14 +56,22 @@ public final class ClusterNode {
 
     /**
      * @param number from 1
+     * @param dirs how many data dirs it has
      * @param equipment has the folder for its data, configuration and log
      */
-    ClusterNode(int number, Network network, Equipment equipment) {
+    ClusterNode(int number, int dirs, Network network, Equipment equipment) {
         this.number = number;
         this.folder = equipment.folder();
         this.equipment = equipment;
         this.smallDisk = equipment.smallDisk("disk-" + number);
-        this.powerLossDisk = equipment.powerLossDisk(dataDir());
+        Path parent = smallDisk.map(SmallDisk::mountPoint).orElse(folder);
+        this.dataDirs =
+                IntStream.rangeClosed(1, dirs)
+                        .mapToObj(
+                                dir -> parent.resolve(dirs == 1 ? name() : name() + "-disk-" + dir))
+                        .toList();
+        this.disks =
+                dataDirs.stream().flatMap(dir -> equipment.powerLossDisk(dir).stream()).toList();
         this.log = folder.resolve(name() + ".log");
         this.config = folder.resolve(name() + ".yaml");
         this.command = new ArrayList<>(network.commandPrefix(number));
@@ -76,22 +87,23 @@ public final class ClusterNode {
                     config,
                     """
                     name: %s
-                    data-dirs: [%s]
+                    data-dirs: %s
                     native-address: %s
                     http-address: %s
                     raft-address: %s
                     zone: chaos
                     rack: rack-%d
                     # So that blocks come to files within a run, and a node can fall behind.
-                    limits: {write-buffers: 2MiB, raft-log: 16MiB}
+                    limits: {write-buffers: %dMiB, raft-log: 16MiB}
                     """
                             .formatted(
                                     name(),
-                                    dataDir(),
+                                    dataDirs,
                                     equipment.hostNames().named(network.nativeAddress(number)),
                                     network.httpAddress(number),
                                     equipment.hostNames().named(network.raftAddress(number)),
-                                    number));
+                                    number,
+                                    2 * dirs));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -109,8 +121,22 @@ public final class ClusterNode {
         return log;
     }
 
+    /** The first one. */
     public Path dataDir() {
-        return smallDisk.map(SmallDisk::mountPoint).orElse(folder).resolve(name());
+        return dataDirs.get(0);
+    }
+
+    /** One under each data dir, with {@link Gear#POWER_LOSS}. */
+    public List<PowerLossDisk> disks() {
+        return disks;
+    }
+
+    int dirCount() {
+        return dataDirs.size();
+    }
+
+    int heapMib() {
+        return MAX_HEAP_MIB + (dirCount() - 1) * HEAP_MIB_PER_FURTHER_DIR;
     }
 
     private Path stateDir() {
@@ -140,7 +166,7 @@ public final class ClusterNode {
     static ProcessBuilder inBackground(List<String> command, Path log) {
         ProcessBuilder builder = new ProcessBuilder(command);
         builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
-        builder.environment().put("MIRACH_JAVA_OPTS", JAVA_OPTIONS);
+        builder.environment().put("MIRACH_JAVA_OPTS", JAVA_OPTIONS.formatted(MAX_HEAP_MIB));
         builder.environment().put("MIRACH_BACKGROUND", "1");
         builder.redirectInput(new File("/dev/null"));
         builder.redirectErrorStream(true);
@@ -150,12 +176,14 @@ public final class ClusterNode {
 
     public void start() {
         smallDisk.filter(disk -> !disk.isMounted()).ifPresent(d -> d.mount(SMALL_DISK_MIB));
-        powerLossDisk.filter(disk -> !disk.isMounted()).ifPresent(PowerLossDisk::mount);
+        disks.forEach(PowerLossDisk::powerOn);
         ProcessBuilder builder = inBackground(command, log);
         builder.environment()
                 .putAll(equipment.environment(diskOrder(), clockFile(), lookupOrder()));
         builder.environment()
-                .merge("MIRACH_JAVA_OPTS", equipment.hostNames().javaOptions(), String::concat);
+                .put(
+                        "MIRACH_JAVA_OPTS",
+                        JAVA_OPTIONS.formatted(heapMib()) + equipment.hostNames().javaOptions());
         try {
             synchronized (this) {
                 if (destroyed) {
@@ -222,16 +250,20 @@ public final class ClusterNode {
         shouldRun = false;
     }
 
-    /** Deletes all that it has, while it does not run. The data dir stays, which may be a mount. */
-    public void emptyDataDir() {
-        try (Stream<Path> tree = Files.walk(dataDir())) {
+    /** Deletes all that it has, while it does not run. The data dirs stay, which may be mounts. */
+    public void emptyDataDirs() {
+        dataDirs.forEach(ClusterNode::empty);
+    }
+
+    private static void empty(Path dir) {
+        try (Stream<Path> tree = Files.walk(dir)) {
             for (Path path : tree.sorted(Comparator.reverseOrder()).toList()) {
-                if (!path.equals(dataDir())) {
+                if (!path.equals(dir)) {
                     Files.delete(path);
                 }
             }
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot empty " + dataDir(), e);
+            throw new UncheckedIOException("cannot empty " + dir, e);
         }
     }
 
@@ -263,11 +295,11 @@ public final class ClusterNode {
      * see {@link PowerLossDisk#failNextSync}.
      */
     public void failNextSync(String part) {
-        powerLossDisk.orElseThrow().failNextSync(part);
+        disks.get(0).failNextSync(part);
     }
 
     public boolean hasFailedSync() {
-        return powerLossDisk.orElseThrow().hasFailedSync();
+        return disks.get(0).hasFailedSync();
     }
 
     /**
@@ -275,13 +307,17 @@ public final class ClusterNode {
      * process still runs, as one does for the last moment in which it hears and says something.
      */
     public void beginPowerCut(long seed) {
-        powerLossDisk.orElseThrow().cut(seed);
+        disks.forEach(disk -> disk.cut(seed));
     }
 
     /** Ends the process too; returns what was lost, for people. */
     public String endPowerCut() throws InterruptedException {
         kill();
-        return powerLossDisk.orElseThrow().awaitLoss();
+        List<String> losses = new ArrayList<>();
+        for (PowerLossDisk disk : disks) {
+            losses.add(disk.awaitLoss());
+        }
+        return String.join(", ", losses);
     }
 
     /**
@@ -372,8 +408,9 @@ public final class ClusterNode {
             destroyed = true;
         }
         process.ifPresent(Process::destroyForcibly);
+        disks.forEach(PowerLossDisk::endHang);
         process.ifPresent(victim -> victim.onExit().join());
-        powerLossDisk.ifPresent(PowerLossDisk::close);
+        disks.forEach(PowerLossDisk::close);
         smallDisk.ifPresent(SmallDisk::close);
     }
 }

@@ -22,7 +22,7 @@ public record Footprint(long liveHeapBytes, long descriptors) {
      * the rest of a node at rest is about 30 MiB. What is kept of each call or fault passes this in
      * a long run.
      */
-    static final long MAX_LIVE_HEAP_BYTES = (ClusterNode.MAX_HEAP_MIB * 3L / 4) << 20;
+    private static final double MAX_LIVE_PART_OF_HEAP = 0.75;
 
     /** RocksDB keeps the files of its few column families open; else some 20 connections. */
     public static final long MAX_DESCRIPTORS = 600;
@@ -48,17 +48,17 @@ public record Footprint(long liveHeapBytes, long descriptors) {
     }
 
     /**
-     * @param maxDescriptors for what the workload stores
+     * @param maxDescriptors for what the workload stores, per data dir
      */
     public List<Violation> violations(ClusterNode node, long maxDescriptors) {
         List<Violation> found = new ArrayList<>();
-        if (liveHeapBytes > MAX_LIVE_HEAP_BYTES) {
+        if (liveHeapBytes > MAX_LIVE_PART_OF_HEAP * ((long) node.heapMib() << 20)) {
             found.add(
                     new Violation(
                             node.name() + " keeps " + liveHeapBytes + " bytes in its heap",
                             List.of()));
         }
-        if (descriptors > maxDescriptors) {
+        if (descriptors > maxDescriptors * node.dirCount()) {
             found.add(
                     new Violation(node.name() + " has " + descriptors + " open files", List.of()));
         }

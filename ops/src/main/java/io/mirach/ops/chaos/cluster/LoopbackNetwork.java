@@ -6,7 +6,7 @@ import java.util.Optional;
 
 /** All nodes on 127.0.0.1, each with ports of its own. Needs no rights; nothing can be cut. */
 public final class LoopbackNetwork implements Network {
-    private static final int PORTS_PER_NODE = 3;
+    private static final int PORTS_PER_NODE = 2 + Cluster.MAX_DIRS_PER_NODE;
 
     private final int basePort;
     private final String whyNotBetter;

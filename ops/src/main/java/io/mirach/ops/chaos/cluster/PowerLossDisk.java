@@ -13,9 +13,9 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * A file system of its own under a data dir, whose power can be cut: then it forgets what was not
- * synced. Confined to one thread, except {@link #close}.
+ * synced. It can also fail, hang, and be pulled. Confined to one thread, except {@link #close}.
  */
-final class PowerLossDisk implements AutoCloseable {
+public final class PowerLossDisk implements AutoCloseable {
     private static final int END_LIMIT_SECONDS = 60;
 
     private record Mounted(Process process, BufferedReader answers) {}
@@ -24,6 +24,8 @@ final class PowerLossDisk implements AutoCloseable {
     private final Path store;
     private final Path mountPoint;
     private volatile Optional<Mounted> mounted = Optional.empty();
+    private volatile boolean hangs;
+    private boolean pulled;
 
     /**
      * @param program see {@link PowerLossProgram}
@@ -33,6 +35,59 @@ final class PowerLossDisk implements AutoCloseable {
         this.program = program;
         this.mountPoint = mountPoint;
         this.store = mountPoint.resolveSibling(mountPoint.getFileName() + ".disk");
+    }
+
+    public Path path() {
+        return mountPoint;
+    }
+
+    /** Reads, writes and syncs fail with EIO, until {@link #heal}. */
+    public void fail() {
+        order("fail");
+    }
+
+    /** Whoever uses it waits, and cannot even be killed, until {@link #heal}. */
+    public void hang() {
+        hangs = true;
+        order("hang");
+    }
+
+    public void heal() {
+        order("heal");
+        hangs = false;
+    }
+
+    /** So that its node can be killed; any thread. */
+    void endHang() {
+        if (hangs) {
+            heal();
+        }
+    }
+
+    /** It loses power and leaves its mount point empty. Open files give errors. */
+    public void pull(long seed) throws InterruptedException {
+        pulled = true;
+        cut(seed);
+        awaitLoss();
+    }
+
+    /** Mounts what was pulled. */
+    public void putBack() {
+        pulled = false;
+        mount();
+    }
+
+    /** Mounts an empty disk in the place of the one that was pulled. */
+    public void replace() {
+        Shell.run("rm", "-r", store.toString());
+        putBack();
+    }
+
+    /** Before its node starts. */
+    void powerOn() {
+        if (!isMounted() && !pulled) {
+            mount();
+        }
     }
 
     boolean isMounted() {
@@ -98,7 +153,7 @@ final class PowerLossDisk implements AutoCloseable {
     }
 
     /**
-     * After {@link #cut}, and when nobody uses it any more: unmounts it.
+     * After {@link #cut}: unmounts it.
      *
      * @return what was lost, for people
      */

@@ -32,6 +32,12 @@ public interface Fault {
         return Workload.class;
     }
 
+    /** Whether it can strike nodes with so many data dirs. Some gear is for a node's only disk. */
+    default boolean suitsDisks(int count) {
+        return count == 1
+                || !(gear().contains(Gear.DISK_ERRORS) || gear().contains(Gear.SMALL_DISK));
+    }
+
     /** Why it cannot be done to this cluster; empty if it can. */
     default Optional<String> unavailable(Cluster cluster) {
         return cluster.equipment().lacks(gear());

@@ -20,6 +20,11 @@ final class FlipLog implements Fault {
     }
 
     @Override
+    public boolean suitsDisks(int count) {
+        return count == 1;
+    }
+
+    @Override
     public boolean touchesDisk() {
         return true;
     }

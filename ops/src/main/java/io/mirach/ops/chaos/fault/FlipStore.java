@@ -25,6 +25,11 @@ final class FlipStore implements Fault {
     }
 
     @Override
+    public boolean suitsDisks(int count) {
+        return count == 1;
+    }
+
+    @Override
     public boolean touchesDisk() {
         return true;
     }

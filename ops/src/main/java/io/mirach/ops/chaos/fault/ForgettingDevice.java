@@ -44,6 +44,11 @@ final class ForgettingDevice implements Fault {
     }
 
     @Override
+    public boolean suitsDisks(int count) {
+        return count == 1;
+    }
+
+    @Override
     public boolean touchesDisk() {
         return true;
     }

@@ -20,7 +20,7 @@ final class Replacement {
      * Returns when every replica that it had is made anew and votes.
      */
     static void of(Cluster cluster, ClusterNode node) throws InterruptedException {
-        node.emptyDataDir();
+        node.emptyDataDirs();
         node.start();
         cluster.awaitAnswer(node);
         String address = cluster.network().httpAddress(node.number());

@@ -40,6 +40,11 @@ final class TornLog implements Fault {
     }
 
     @Override
+    public boolean suitsDisks(int count) {
+        return count == 1;
+    }
+
+    @Override
     public boolean touchesDisk() {
         return true;
     }

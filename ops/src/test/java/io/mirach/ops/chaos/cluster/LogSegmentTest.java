@@ -26,6 +26,7 @@ class LogSegmentTest {
         node =
                 new ClusterNode(
                         1,
+                        1,
                         new LoopbackNetwork(1, "not needed"),
                         Equipment.build(launcher, folder, Set.of()));
         log =
