@@ -38,6 +38,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -59,8 +60,8 @@ public final class ChunkService implements AutoCloseable {
     private final PeerRoom peerRoom;
     private final HeadSeals seals;
     private final ByteBufAllocator allocator;
-    private final ReaderThreads readers;
-    private final FairWrites writes;
+    // Those of a dir that has gone stay, empty and without threads.
+    private final Map<UUID, ServedDir> dirs = new ConcurrentHashMap<>();
     private final ServedGroups groups = new ServedGroups();
 
     /**
@@ -76,10 +77,6 @@ public final class ChunkService implements AutoCloseable {
         this.peerRoom = peerRoom;
         this.seals = new HeadSeals(newHeads, allocator);
         this.allocator = allocator;
-        this.writes = new FairWrites(config.writeShareBytes(), System::nanoTime);
-        this.readers =
-                new ReaderThreads(
-                        config.readerThreads(), config.maxQueuedReads(), System::nanoTime);
     }
 
     /** Serves a data dir's replica, in place of the one before. Returns whether that is new. */
@@ -88,8 +85,9 @@ public final class ChunkService implements AutoCloseable {
             PlacementGroupId id,
             ReplicatedLog<ChunkReply> log,
             ChunkStateMachine machine) {
-        return groups.add(
-                new ServedGroup(dataDir, id, log, machine, config.maxWriteBytesInFlight()));
+        ServedDir dir = dirs.computeIfAbsent(dataDir, first -> ServedDir.of(dataDir, config));
+        machine.prefetch().use(dir.readers()::offer);
+        return groups.add(new ServedGroup(dir, id, log, machine, config.maxWriteBytesInFlight()));
     }
 
     /** Picks replicas. */
@@ -236,11 +234,13 @@ public final class ChunkService implements AutoCloseable {
             data.release();
             return CompletableFuture.failedFuture(noSpace());
         }
-        return writes.submit(
-                request.identity().volume(),
-                length,
-                here -> log(group, request, here),
-                data::release);
+        return group.dir()
+                .writes()
+                .submit(
+                        request.identity().volume(),
+                        length,
+                        here -> log(group, request, here),
+                        data::release);
     }
 
     private CompletableFuture<Void> log(ServedGroup group, WriteRequest request, boolean here) {
@@ -356,7 +356,9 @@ public final class ChunkService implements AutoCloseable {
      */
     private <R> CompletableFuture<R> start(ServedGroup group, TargetRead<R> work, boolean here) {
         Supplier<R> whole = () -> guarded(group, work::untilSteady);
-        if (here && work.blockCount() <= config.smallReadBlocks()) {
+        ReaderThreads readers = group.dir().readers();
+        // A second dir may have been added since the start.
+        if (here && work.blockCount() <= config.smallReadBlocks() && dirs.size() == 1) {
             return readers.submitSmall(work.blockCount(), whole);
         }
         Optional<R> found =
@@ -386,6 +388,9 @@ public final class ChunkService implements AutoCloseable {
                 throw new MirachException(
                         ErrorCode.NOT_READY, group.id() + " is being brought up here", e);
             }
+            if (e.isShortage()) {
+                throw new MirachException(ErrorCode.BACK_PRESSURED, e.getMessage(), e);
+            }
             LOG.error("{} cannot be read", group.id(), e);
             if (e.isCorruption()) {
                 group.machine()
@@ -409,7 +414,6 @@ public final class ChunkService implements AutoCloseable {
     @Override
     public void close() {
         groups.removeIf(group -> true);
-        writes.close();
-        readers.close();
+        dirs.values().forEach(ServedDir::close);
     }
 }

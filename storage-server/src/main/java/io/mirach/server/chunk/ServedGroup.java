@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 final class ServedGroup {
     private static final Logger LOG = LoggerFactory.getLogger(ServedGroup.class);
 
-    private final UUID dataDir;
+    private final ServedDir dir;
     private final PlacementGroupId id;
     private final ReplicatedLog<ChunkReply> log;
     private final ChunkStateMachine machine;
@@ -34,12 +34,12 @@ final class ServedGroup {
     private final AtomicBoolean steppingAside = new AtomicBoolean();
 
     ServedGroup(
-            UUID dataDir,
+            ServedDir dir,
             PlacementGroupId id,
             ReplicatedLog<ChunkReply> log,
             ChunkStateMachine machine,
             long maxBytesInFlight) {
-        this.dataDir = dataDir;
+        this.dir = dir;
         this.id = id;
         this.log = log;
         this.machine = machine;
@@ -47,7 +47,11 @@ final class ServedGroup {
     }
 
     UUID dataDir() {
-        return dataDir;
+        return dir.id();
+    }
+
+    ServedDir dir() {
+        return dir;
     }
 
     boolean isSameAs(ServedGroup other) {

@@ -40,6 +40,7 @@ class ReadsFromMemoryTest {
                         served.peerRoom,
                         (volume, head) -> CompletableFuture.completedFuture(Optional.empty()),
                         ByteBufAllocator.DEFAULT);
+        withoutReaders.serve(Replica.DIR, Commands.PG, served.log, served.replica.machine);
         // Its threads have ended, so whatever is handed over to them fails.
         withoutReaders.close();
         withoutReaders.serve(Replica.DIR, Commands.PG, served.log, served.replica.machine);
