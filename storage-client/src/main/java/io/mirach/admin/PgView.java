@@ -34,7 +34,7 @@ public record PgView(
     public enum Condition {
         CREATING,
         HEALTHY,
-        /** Served, with a member missing or behind. */
+        /** Served, with a member missing, behind or unproven. */
         DEGRADED,
         /** No leader: nothing in it is served. */
         UNSERVED,
@@ -138,6 +138,7 @@ public record PgView(
      * @param lostBecause what its node found wrong with it, if it was set aside
      * @param incoming it is being made, to take another's place
      * @param damage what is not intact in it
+     * @param unproven how far it is compared, while it is new and not all its blocks are
      */
     public record Member(
             String node,
@@ -149,7 +150,8 @@ public record PgView(
             Optional<Backfill> backfill,
             Optional<String> lostBecause,
             boolean incoming,
-            Damage damage) {
+            Damage damage,
+            Optional<Unproven> unproven) {
         public Member {
             Objects.requireNonNull(node, "node");
             Objects.requireNonNull(dataDir, "dataDir");
@@ -157,6 +159,45 @@ public record PgView(
             Objects.requireNonNull(backfill, "backfill");
             Objects.requireNonNull(lostBecause, "lostBecause");
             Objects.requireNonNull(damage, "damage");
+            // Nodes of before do not tell.
+            unproven = Objects.requireNonNullElse(unproven, Optional.empty());
+        }
+
+        /** One that is proven. */
+        public Member(
+                String node,
+                UUID dataDir,
+                String role,
+                long appliedIndex,
+                long lagEntries,
+                boolean needsBackfill,
+                Optional<Backfill> backfill,
+                Optional<String> lostBecause,
+                boolean incoming,
+                Damage damage) {
+            this(
+                    node,
+                    dataDir,
+                    role,
+                    appliedIndex,
+                    lagEntries,
+                    needsBackfill,
+                    backfill,
+                    lostBecause,
+                    incoming,
+                    damage,
+                    Optional.empty());
+        }
+    }
+
+    /**
+     * How much of a new replica was found equal to a voter.
+     *
+     * @param totalBytes 0 until the first piece is compared
+     */
+    public record Unproven(long doneBytes, long totalBytes) {
+        public int percent() {
+            return totalBytes == 0 ? 0 : (int) Math.min(99, 100 * doneBytes / totalBytes);
         }
     }
 

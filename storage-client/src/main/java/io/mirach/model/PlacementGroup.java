@@ -1,8 +1,10 @@
 package io.mirach.model;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.UnaryOperator;
 
 /**
  * The identity of one Raft group that holds blocks.
@@ -11,6 +13,7 @@ import java.util.UUID;
  * @param preferredLeader the data dir that should lead, so that leaders are spread
  * @param scrub when its replicas were last proven to be well
  * @param recovery the last time that it was recovered with possible loss
+ * @param proofs its comparisons under way; from level 4 on
  */
 public record PlacementGroup(
         PlacementGroupId id,
@@ -19,7 +22,8 @@ public record PlacementGroup(
         UUID preferredLeader,
         State state,
         ScrubTimes scrub,
-        Optional<GroupRecovery> recovery) {
+        Optional<GroupRecovery> recovery,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Proofs> proofs) {
     /** Where a placement group is in its life. */
     public enum State {
         /** Logged, not yet created on every member. */
@@ -38,6 +42,27 @@ public record PlacementGroup(
         // Written before there were scrubs.
         scrub = Objects.requireNonNullElse(scrub, ScrubTimes.NEVER);
         recovery = Objects.requireNonNullElse(recovery, Optional.empty());
+        proofs = Objects.requireNonNullElse(proofs, Optional.empty());
+    }
+
+    /** One without comparisons. */
+    public PlacementGroup(
+            PlacementGroupId id,
+            UUID raftGroupId,
+            ReplicaSet replicaSet,
+            UUID preferredLeader,
+            State state,
+            ScrubTimes scrub,
+            Optional<GroupRecovery> recovery) {
+        this(
+                id,
+                raftGroupId,
+                replicaSet,
+                preferredLeader,
+                state,
+                scrub,
+                recovery,
+                Optional.empty());
     }
 
     /** One that was never scrubbed, nor recovered. */
@@ -58,26 +83,48 @@ public record PlacementGroup(
     }
 
     public PlacementGroup with(ReplicaSet other) {
-        return new PlacementGroup(id, raftGroupId, other, preferredLeader, state, scrub, recovery);
+        return new PlacementGroup(
+                id, raftGroupId, other, preferredLeader, state, scrub, recovery, proofs);
     }
 
     public PlacementGroup ledBy(UUID preferred) {
-        return new PlacementGroup(id, raftGroupId, replicaSet, preferred, state, scrub, recovery);
+        return new PlacementGroup(
+                id, raftGroupId, replicaSet, preferred, state, scrub, recovery, proofs);
     }
 
     public PlacementGroup in(State next) {
         return new PlacementGroup(
-                id, raftGroupId, replicaSet, preferredLeader, next, scrub, recovery);
+                id, raftGroupId, replicaSet, preferredLeader, next, scrub, recovery, proofs);
     }
 
     public PlacementGroup with(ScrubTimes times) {
         return new PlacementGroup(
-                id, raftGroupId, replicaSet, preferredLeader, state, times, recovery);
+                id, raftGroupId, replicaSet, preferredLeader, state, times, recovery, proofs);
     }
 
     public PlacementGroup with(GroupRecovery changed) {
         return new PlacementGroup(
-                id, raftGroupId, replicaSet, preferredLeader, state, scrub, Optional.of(changed));
+                id,
+                raftGroupId,
+                replicaSet,
+                preferredLeader,
+                state,
+                scrub,
+                Optional.of(changed),
+                proofs);
+    }
+
+    public PlacementGroup withProofs(UnaryOperator<Proofs> change) {
+        return new PlacementGroup(
+                id,
+                raftGroupId,
+                replicaSet,
+                preferredLeader,
+                state,
+                scrub,
+                recovery,
+                Optional.of(change.apply(Proofs.of(this)))
+                        .filter(next -> !next.equals(Proofs.NONE)));
     }
 
     /** Goes on as another Raft group, which its survivor leads, once it has taken over. */

@@ -174,10 +174,14 @@ class ScrubIT {
     }
 
     /**
-     * With its log a replica loses its vote, and keeps its blocks: they are proven before it votes.
+     * With its log a replica loses its vote, and keeps its blocks: they are compared like new ones.
      */
     private static void replaceABlockAndLoseTheLog(Path dir, UUID raftGroup) throws IOException {
         StoreTampering.replaceFirstBlock(dir.resolve("store"), raftGroup, 201);
+        loseTheLog(dir, raftGroup);
+    }
+
+    static void loseTheLog(Path dir, UUID raftGroup) throws IOException {
         try (Stream<Path> files = Files.walk(dir.resolve("raft").resolve(raftGroup.toString()))) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.delete(file);

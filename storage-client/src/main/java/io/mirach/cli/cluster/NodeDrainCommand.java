@@ -118,8 +118,18 @@ final class NodeDrainCommand extends ChangeCommand {
         String progress =
                 pg.members().stream()
                         .filter(PgView.Member::incoming)
-                        .flatMap(member -> member.backfill().stream())
-                        .map(backfill -> ", " + Wording.of(backfill))
+                        .flatMap(
+                                member ->
+                                        member
+                                                .backfill()
+                                                .map(backfill -> ", " + Wording.of(backfill))
+                                                .or(
+                                                        () ->
+                                                                member.unproven()
+                                                                        .map(
+                                                                                PgCommands.Ls
+                                                                                        ::compared))
+                                                .stream())
                         .findFirst()
                         .orElse("");
         return (pg.id() == 0 ? "the meta group" : "pg" + pg.id()) + " to " + to + progress;

@@ -97,6 +97,10 @@ public final class PgCommands {
             return scrub.ordered() ? ago + ", soon" : ago;
         }
 
+        static String compared(PgView.Unproven proof) {
+            return proof.totalBytes() == 0 ? "" : ", " + proof.percent() + " % compared";
+        }
+
         private static String member(PgView.Member member) {
             String condition;
             if (member.lostBecause().isPresent()) {
@@ -104,7 +108,7 @@ public final class PgCommands {
             } else if (member.backfill().isPresent()) {
                 condition = Wording.of(member.backfill().get());
             } else if (member.incoming()) {
-                condition = "moves in";
+                condition = "moves in" + member.unproven().map(Ls::compared).orElse("");
             } else if (member.needsBackfill()) {
                 condition = "needs backfill";
             } else if (!member.damage().intact()) {
@@ -112,6 +116,8 @@ public final class PgCommands {
                         member.damage().beyondRepair().isPresent()
                                 ? "damaged"
                                 : member.damage().blocks() + " blocks damaged";
+            } else if (member.unproven().isPresent() && !member.role().equals("UNREACHABLE")) {
+                condition = "unproven" + compared(member.unproven().get());
             } else if (member.role().equals("LEADER")) {
                 condition = "leader";
             } else if (!member.role().equals("FOLLOWER")) {

@@ -1,5 +1,6 @@
 package io.mirach.protocol.cluster;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.mirach.model.Base;
@@ -166,11 +167,22 @@ public sealed interface GroupOrder {
      * @param id drawn by the one who asks; a digest is fetched by it
      * @param only the data dirs that are to hash, at the pace of a backfill; empty: all of them, at
      *     the pace of a scrub
+     * @param piece from level 4 on; empty: the whole state
      */
-    record TakeDigest(PlacementGroupId placementGroup, long id, List<UUID> only)
+    record TakeDigest(
+            PlacementGroupId placementGroup,
+            long id,
+            List<UUID> only,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<DigestPiece> piece)
             implements GroupOrder {
         public TakeDigest {
             only = List.copyOf(only);
+            piece = Objects.requireNonNullElse(piece, Optional.empty());
+        }
+
+        /** Of the whole state. */
+        public TakeDigest(PlacementGroupId placementGroup, long id, List<UUID> only) {
+            this(placementGroup, id, only, Optional.empty());
         }
     }
 }

@@ -32,8 +32,8 @@ import io.mirach.server.cluster.HeartbeatReply;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.cluster.StoredBytesSurvey;
+import io.mirach.server.maintenance.Comparisons;
 import io.mirach.server.maintenance.Scrubs;
-import io.mirach.server.maintenance.Verification;
 import io.mirach.server.time.ClusterClock;
 import java.util.Map;
 import java.util.Optional;
@@ -61,7 +61,7 @@ public final class ClusterAdmin {
             ClusterService service,
             StoredBytesSurvey survey,
             BlockQueries blockQueries,
-            Verification verification,
+            Comparisons comparisons,
             Scrubs scrubs,
             Outlook outlook,
             Supplier<Optional<HeartbeatReply>> lastAnswer,
@@ -146,7 +146,7 @@ public final class ClusterAdmin {
     }
 
     ScrubAdmin scrubAdmin() {
-        return new ScrubAdmin(leader, parts.verification(), parts.clock());
+        return new ScrubAdmin(leader, parts.comparisons(), parts.clock());
     }
 
     public RecoveryAdmin recoveryAdmin() {

@@ -6,6 +6,7 @@ import io.mirach.model.Epoch;
 import io.mirach.model.LayerId;
 import io.mirach.model.Slot;
 import io.mirach.model.VolumeId;
+import io.mirach.protocol.cluster.DigestPiece;
 import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.protocol.data.WriteIdentity;
 import io.mirach.protocol.data.WriteRequest;
@@ -45,6 +46,7 @@ import java.util.UUID;
  * 20 open volume on: as 3, u64 snapshot of its parent or 0, base
  * 21 roll back:   as 6, base of the new head
  * 30 resize volume: u64 volume, u64 version, u64 size bytes
+ * 31 take digest of a piece: as 8, u32 series, u64 first extent, u32 blocks; level 4
  * base:     u64 snapshot or 0 for none, u64 first layer after the rollback
  * identity: u64 volume, u64 epoch, u8 slot, u64 sequence, u64 lowest unacknowledged, u64 head
  * </pre>
@@ -69,6 +71,7 @@ final class ChunkCommandCodec {
     private static final int OPEN_VOLUME_ON = 20;
     private static final int ROLL_BACK = 21;
     private static final int RESIZE_VOLUME = 30;
+    private static final int TAKE_DIGEST_OF_PIECE = 31;
 
     private static final int IDENTITY_BYTES = 41;
     private static final int KEEP_ZEROES = 1;
@@ -266,6 +269,14 @@ final class ChunkCommandCodec {
                     new ChunkCommand.TakeDigest(new DigestOrder(in.readLong(), List.of()));
             case TAKE_DIGEST_OF_SOME ->
                     new ChunkCommand.TakeDigest(new DigestOrder(in.readLong(), readDataDirs(in)));
+            case TAKE_DIGEST_OF_PIECE ->
+                    new ChunkCommand.TakeDigest(
+                            new DigestOrder(
+                                    in.readLong(),
+                                    readDataDirs(in),
+                                    Optional.of(
+                                            new DigestPiece(
+                                                    in.readInt(), in.readLong(), in.readInt()))));
             case RESIZE_VOLUME ->
                     new ChunkCommand.ResizeVolume(
                             new VolumeId(in.readLong()), in.readLong(), in.readLong());
@@ -349,15 +360,22 @@ final class ChunkCommandCodec {
     }
 
     private static void write(ByteBuf out, GroupOrder.TakeDigest digest) {
-        out.writeByte(digest.only().isEmpty() ? TAKE_DIGEST : TAKE_DIGEST_OF_SOME)
-                .writeLong(digest.id());
-        if (!digest.only().isEmpty()) {
+        int ofWhole = digest.only().isEmpty() ? TAKE_DIGEST : TAKE_DIGEST_OF_SOME;
+        int type = digest.piece().isPresent() ? TAKE_DIGEST_OF_PIECE : ofWhole;
+        out.writeByte(type).writeLong(digest.id());
+        if (type != TAKE_DIGEST) {
             out.writeInt(digest.only().size());
             for (UUID dir : digest.only()) {
                 out.writeLong(dir.getMostSignificantBits())
                         .writeLong(dir.getLeastSignificantBits());
             }
         }
+        digest.piece()
+                .ifPresent(
+                        piece ->
+                                out.writeInt(piece.series())
+                                        .writeLong(piece.fromExtent())
+                                        .writeInt(piece.blocks()));
     }
 
     private static List<UUID> readDataDirs(ByteBuf in) {

@@ -65,8 +65,8 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
     private boolean logOpened; // Under applyLock.
     // An entry could not be applied, and what is cached has a part of it. Under applyLock.
     private boolean stopped;
-    // By the entry under way; of several orders the last, which would replace the others anyway.
-    private Optional<DigestOrder> digestOrdered = Optional.empty();
+    // By the entry under way.
+    private final List<DigestOrder> digestsOrdered = new ArrayList<>();
 
     /** A copy that can be used once this replica has applied as much as it shows. */
     private record Awaited(BlockCopy copy, CompletableFuture<Repair> outcome) {}
@@ -189,10 +189,10 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
         }
         // After the commit: a reader that passes the new checks finds the new blocks.
         tables = changes.tables();
-        if (digestOrdered.isPresent()) {
+        if (!digestsOrdered.isEmpty()) {
             // After the commit too: wherever in its entry the order is, the whole entry counts.
-            digestListener.ordered(groupId, digestOrdered.get(), store::export);
-            digestOrdered = Optional.empty();
+            digestsOrdered.forEach(order -> digestListener.ordered(groupId, order, store::export));
+            digestsOrdered.clear();
         }
         if (!awaited.isEmpty()) {
             repairAwaited();
@@ -463,7 +463,8 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
 
         @Override
         public ErrorCode takeDigest(DigestOrder order) {
-            digestOrdered = Optional.of(order);
+            digestsOrdered.removeIf(order::replaces);
+            digestsOrdered.add(order);
             return ErrorCode.OK;
         }
 

@@ -1,6 +1,8 @@
 package io.mirach.server.chunk;
 
+import io.mirach.protocol.cluster.DigestPiece;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 
 /**
@@ -8,10 +10,22 @@ import java.util.UUID;
  *
  * @param only the data dirs that are to, at the pace of a backfill; empty: all of them, at the pace
  *     of a scrub
+ * @param piece empty: the whole state
  */
-public record DigestOrder(long id, List<UUID> only) {
+public record DigestOrder(long id, List<UUID> only, Optional<DigestPiece> piece) {
     public DigestOrder {
         only = List.copyOf(only);
+    }
+
+    /** Of the whole state. */
+    public DigestOrder(long id, List<UUID> only) {
+        this(id, only, Optional.empty());
+    }
+
+    /** Whether nobody waits for an earlier order once this one is given. */
+    public boolean replaces(DigestOrder earlier) {
+        return piece.map(DigestPiece::series).equals(earlier.piece.map(DigestPiece::series))
+                && (piece.isEmpty() || only.equals(earlier.only));
     }
 
     /** Whether the replica in a data dir is meant. */

@@ -1,6 +1,8 @@
 package io.mirach.server.cluster;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.UUID;
 
 /**
@@ -9,9 +11,10 @@ import java.util.UUID;
  * @param index of that entry; of the newest one applied, if nothing is known of the order
  * @param sha256 in hex; empty unless done
  * @param doneBlocks read and found intact
- * @param totalBlocks 0 until they are counted
+ * @param totalBlocks of the whole state; 0 until they are counted, and in pieces after the first
  * @param bytes hashed
  * @param detail what is damaged, or why there is no digest
+ * @param nextExtent where the next piece begins, once this one is read to its end
  */
 public record ReplicaDigest(
         State state,
@@ -20,7 +23,8 @@ public record ReplicaDigest(
         long doneBlocks,
         long totalBlocks,
         long bytes,
-        String detail) {
+        String detail,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) OptionalLong nextExtent) {
     /** How far a digest is. */
     public enum State {
         RUNNING,
@@ -47,5 +51,18 @@ public record ReplicaDigest(
         Objects.requireNonNull(state, "state");
         Objects.requireNonNull(sha256, "sha256");
         Objects.requireNonNull(detail, "detail");
+        Objects.requireNonNull(nextExtent, "nextExtent");
+    }
+
+    /** One that names no next piece. */
+    public ReplicaDigest(
+            State state,
+            long index,
+            String sha256,
+            long doneBlocks,
+            long totalBlocks,
+            long bytes,
+            String detail) {
+        this(state, index, sha256, doneBlocks, totalBlocks, bytes, detail, OptionalLong.empty());
     }
 }

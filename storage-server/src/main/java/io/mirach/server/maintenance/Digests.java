@@ -7,43 +7,34 @@ import io.mirach.protocol.Opcode;
 import io.mirach.server.chunk.DamageListener;
 import io.mirach.server.chunk.DigestOrder;
 import io.mirach.server.cluster.ReplicaDigest;
-import io.mirach.server.store.copy.StateDigest;
 import io.mirach.server.store.copy.StateExport;
-import io.mirach.server.store.copy.StatePage;
-import io.mirach.server.store.failure.DamagedBlockException;
-import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.transport.RequestHandler;
 import io.netty.buffer.ByteBufAllocator;
-import java.util.ArrayDeque;
-import java.util.Deque;
-import java.util.HashMap;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hashes this node's replicas as of the entries that order it, one after the other, no faster than
- * configured, and verifies every block on the way. Of each replica at most one state is held: a
- * newer order takes the place of one that is not done. Results are kept in memory, the newest few.
- * Thread-safe; never blocks its caller.
+ * Hashes this node's replicas as of the entries that order it, and verifies every block on the way.
+ * Each data dir has its own thread and rate. A certification interrupts a scrub after its page.
+ * Results are kept in memory, the newest few. Thread-safe; never blocks its caller.
  */
 public final class Digests implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Digests.class);
-    private static final int PAGE_BYTES = 1 << 20;
-    private static final int KEPT_PER_REPLICA = 4;
+    private static final int KEPT_PER_SERIES = 4;
+    private static final int KEPT_PER_DIR = 1024;
+    // So much of a pause that took too long is made up for.
+    private static final long SLACK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long END_SECONDS = 10;
 
     /** Finds how far a replica of this node is. */
@@ -53,7 +44,7 @@ public final class Digests implements AutoCloseable {
     }
 
     /**
-     * How fast replicas are read, in bytes per second over all replicas of this node.
+     * How fast replicas are read, in bytes per second over all replicas of one data dir.
      *
      * @param urgent while something waits for the result
      */
@@ -63,80 +54,12 @@ public final class Digests implements AutoCloseable {
         }
     }
 
-    private record Key(UUID dataDir, UUID raftGroupId) {}
-
-    private static final class Job {
-        final Key key;
-        final DigestOrder order;
-        final long index;
-        final BooleanSupplier isSpaceLow;
-        // Closed by whoever takes it out: the thread, which alone reads it, or a newer order.
-        final AtomicReference<StateExport> waiting;
-        private ReplicaDigest digest;
-
-        Job(Key key, DigestOrder order, StateExport state, BooleanSupplier isSpaceLow) {
-            this.key = key;
-            this.order = order;
-            this.index = state.position().index();
-            this.isSpaceLow = isSpaceLow;
-            this.waiting = new AtomicReference<>(state);
-            this.digest = new ReplicaDigest(ReplicaDigest.State.RUNNING, index, "", 0, 0, 0, "");
-        }
-
-        synchronized ReplicaDigest digest() {
-            return digest;
-        }
-
-        synchronized boolean isRunning() {
-            return digest.state() == ReplicaDigest.State.RUNNING;
-        }
-
-        /** Only the first end counts. */
-        synchronized void set(
-                ReplicaDigest.State state,
-                String sha256,
-                long doneBlocks,
-                long totalBlocks,
-                long bytes,
-                String detail) {
-            if (digest.state() == ReplicaDigest.State.RUNNING) {
-                digest =
-                        new ReplicaDigest(
-                                state, index, sha256, doneBlocks, totalBlocks, bytes, detail);
-            }
-        }
-
-        synchronized void end(ReplicaDigest.State state, String detail) {
-            set(
-                    state,
-                    "",
-                    digest.doneBlocks(),
-                    digest.totalBlocks(),
-                    digest.bytes(),
-                    String.valueOf(detail));
-        }
-
-        /** Gives it up; does not wait for the thread. */
-        void giveUp(String because) {
-            end(ReplicaDigest.State.FAILED, because);
-            Optional.ofNullable(waiting.getAndSet(null)).ifPresent(StateExport::close);
-        }
-    }
-
     private final Replicas replicas;
     private final Function<UUID, DamageListener> damageOfDir;
     private final Pace pace;
     private final ByteBufAllocator allocator;
-    // Guarded by this; the oldest first.
-    private final Map<Key, Deque<Job>> jobs = new HashMap<>();
-    private final CountDownLatch closed = new CountDownLatch(1);
-    private final ExecutorService thread =
-            Executors.newSingleThreadExecutor(
-                    task -> {
-                        Thread made = new Thread(task, "mirach-digest");
-                        made.setDaemon(true);
-                        return made;
-                    });
+    private final Map<UUID, Dir> dirs = new ConcurrentHashMap<>();
+    private volatile boolean closed;
 
     public Digests(
             Replicas replicas,
@@ -155,29 +78,16 @@ public final class Digests implements AutoCloseable {
      * @param state owned by this from now on
      * @param isSpaceLow whether the disk has no room for what is overwritten meanwhile
      */
-    public synchronized void begin(
+    public void begin(
             UUID dataDir,
             UUID raftGroupId,
             DigestOrder order,
             StateExport state,
             BooleanSupplier isSpaceLow) {
-        Key key = new Key(dataDir, raftGroupId);
-        Deque<Job> known = jobs.computeIfAbsent(key, k -> new ArrayDeque<>());
-        if (known.stream().anyMatch(job -> job.order.id() == order.id())) {
-            state.close();
-            return;
-        }
-        known.forEach(job -> job.giveUp("a newer digest of this replica was ordered"));
-        Job job = new Job(key, order, state, isSpaceLow);
-        known.add(job);
-        if (known.size() > KEPT_PER_REPLICA) {
-            known.remove();
-        }
-        try {
-            thread.execute(() -> run(job));
-        } catch (RejectedExecutionException e) {
-            job.giveUp("the node is stopping");
-        }
+        dirs.computeIfAbsent(dataDir, Dir::new)
+                .add(
+                        new DigestJob(
+                                raftGroupId, order, state, isSpaceLow, damageOfDir.apply(dataDir)));
     }
 
     /** The opcode that this answers. */
@@ -195,9 +105,12 @@ public final class Digests implements AutoCloseable {
     public ReplicaDigest answer(ReplicaDigest.Query query) {
         // Asked before: an order that is applied in between is then not taken for an old one.
         OptionalLong applied = replicas.appliedIndex(query.dataDir(), query.raftGroupId());
-        Optional<Job> known = find(query);
-        if (known.isPresent()) {
-            return known.get().digest();
+        Optional<DigestJob> known =
+                Optional.ofNullable(dirs.get(query.dataDir()))
+                        .flatMap(dir -> dir.find(query.raftGroupId(), query.id()));
+        // A job on a disk that hangs would run for ever.
+        if (known.isPresent() && (applied.isPresent() || !known.get().isRunning())) {
+            return known.get().answer();
         }
         if (applied.isEmpty()) {
             throw new MirachException(
@@ -207,121 +120,121 @@ public final class Digests implements AutoCloseable {
         return new ReplicaDigest(ReplicaDigest.State.UNKNOWN, applied.getAsLong(), "", 0, 0, 0, "");
     }
 
-    private synchronized Optional<Job> find(ReplicaDigest.Query query) {
-        return Optional.ofNullable(jobs.get(new Key(query.dataDir(), query.raftGroupId()))).stream()
-                .flatMap(Deque::stream)
-                .filter(job -> job.order.id() == query.id())
-                .findFirst();
-    }
+    /** The jobs of one data dir. It has a thread only while one of them runs. */
+    private final class Dir {
+        private final UUID id;
+        // Guarded by this; the oldest first.
+        private final List<DigestJob> jobs = new ArrayList<>();
+        private boolean works;
 
-    // ---- On the thread ----
-
-    private void run(Job job) {
-        StateExport held = job.waiting.getAndSet(null);
-        if (held == null) {
-            return;
+        Dir(UUID id) {
+            this.id = id;
         }
-        try (held) {
-            hash(job, held);
-        } catch (StoreException e) {
-            if (e.isCorruption()) {
-                damageOfDir
-                        .apply(job.key.dataDir())
-                        .recordsDamaged(job.key.raftGroupId(), e.getMessage());
-                job.end(ReplicaDigest.State.DAMAGED, e.getMessage());
-            }
-            // Closed, or replaced by an imported state; or its disk fails, which ends the process.
-            job.giveUp(e.getMessage());
-        } catch (InterruptedException e) {
-            job.giveUp("the node is stopping");
-        } catch (RuntimeException e) {
-            LOG.error("group {} could not be hashed", job.key.raftGroupId(), e);
-            job.giveUp(String.valueOf(e));
-        }
-    }
 
-    private void hash(Job job, StateExport state) throws InterruptedException {
-        long startNanos = System.nanoTime();
-        long bytesPerSecond = pace.of(job.order);
-        long total = state.countBlocks(-1);
-        StateDigest digest = new StateDigest();
-        DamageCount damage = new DamageCount(job.key);
-        byte[] from = new byte[0];
-        do {
-            StatePage page = state.read(from, -1, PAGE_BYTES, allocator, damage);
-            try {
-                digest.add(page);
-            } finally {
-                page.entries().release();
-            }
-            from = page.next();
-            job.set(ReplicaDigest.State.RUNNING, "", digest.blocks(), total, digest.bytes(), "");
-            if (job.isSpaceLow.getAsBoolean()) {
-                // What has been overwritten since cannot be freed while the state is held.
-                job.giveUp("the disk is nearly full");
-            }
-            if (!job.isRunning()) {
+        synchronized Optional<DigestJob> find(UUID group, long order) {
+            return jobs.stream()
+                    .filter(job -> job.order.id() == order && job.group.equals(group))
+                    .findFirst();
+        }
+
+        synchronized void add(DigestJob job) {
+            if (closed || find(job.group, job.order.id()).isPresent()) {
+                job.giveUp("nobody will ask for it");
                 return;
             }
-            long dueNanos = (long) ((double) digest.bytes() / bytesPerSecond * 1e9);
-            pause(dueNanos - (System.nanoTime() - startNanos));
-        } while (from.length > 0);
-        if (damage.blocks > 0) {
-            job.end(ReplicaDigest.State.DAMAGED, damage.toString());
-            return;
-        }
-        job.set(ReplicaDigest.State.DONE, digest.end(), digest.blocks(), total, digest.bytes(), "");
-        LOG.info(
-                "group {} in data dir {} was hashed as of entry {}: {} blocks",
-                job.key.raftGroupId(),
-                job.key.dataDir(),
-                job.index,
-                digest.blocks());
-    }
-
-    /** Counts what is not intact, and passes it on. */
-    private final class DamageCount implements Consumer<DamagedBlockException> {
-        private final Key key;
-        private long blocks;
-        private String first = "";
-
-        DamageCount(Key key) {
-            this.key = key;
-        }
-
-        @Override
-        public void accept(DamagedBlockException found) {
-            damageOfDir
-                    .apply(key.dataDir())
-                    .damaged(key.raftGroupId(), found.layer(), found.block(), found.getMessage());
-            if (blocks++ == 0) {
-                first = found.getMessage();
+            List<DigestJob> earlier =
+                    jobs.stream()
+                            .filter(
+                                    each ->
+                                            each.group.equals(job.group)
+                                                    && job.order.replaces(each.order))
+                            .toList();
+            earlier.forEach(each -> each.giveUp("a newer digest of this replica was ordered"));
+            if (earlier.size() >= KEPT_PER_SERIES) {
+                jobs.remove(earlier.get(0));
+            } else if (jobs.size() >= KEPT_PER_DIR) {
+                jobs.remove(0).giveUp("too many digests were ordered");
+            }
+            jobs.add(job);
+            notifyAll();
+            if (!works) {
+                Thread thread = new Thread(this::work, "mirach-digest-" + id);
+                thread.setDaemon(true);
+                thread.start();
+                works = true;
             }
         }
 
-        @Override
-        public String toString() {
-            return blocks == 1 ? first : blocks + " blocks, the first of them: " + first;
+        private void work() {
+            for (Optional<DigestJob> next = next(); next.isPresent(); next = next()) {
+                DigestJob job = next.get();
+                if (!awaitDue(job)) {
+                    continue;
+                }
+                if (job.isSpaceLow.getAsBoolean()) {
+                    // What has been overwritten since cannot be freed while the state is held.
+                    job.giveUp("the disk is nearly full");
+                }
+                long now = System.nanoTime();
+                long lateNanos = Math.max(0, Math.min(now - job.dueNanos, SLACK_NANOS));
+                job.dueNanos =
+                        now - lateNanos + (long) (1e9 * job.step(allocator) / pace.of(job.order));
+            }
         }
-    }
 
-    private void pause(long nanos) throws InterruptedException {
-        if (nanos > 0 && closed.await(nanos, TimeUnit.NANOSECONDS)) {
-            throw new InterruptedException("stopping");
+        private synchronized Optional<DigestJob> next() {
+            Optional<DigestJob> next = first();
+            works = next.isPresent();
+            notifyAll();
+            return next;
+        }
+
+        private Optional<DigestJob> first() {
+            return jobs.stream()
+                    .filter(DigestJob::isRunning)
+                    .reduce((older, newer) -> newer.rank() < older.rank() ? newer : older);
+        }
+
+        /** Returns false as soon as it is another job's turn. */
+        private synchronized boolean awaitDue(DigestJob job) {
+            try {
+                while (first().equals(Optional.of(job))) {
+                    long leftNanos = job.dueNanos - System.nanoTime();
+                    if (leftNanos <= 0) {
+                        return true;
+                    }
+                    TimeUnit.NANOSECONDS.timedWait(this, leftNanos);
+                }
+            } catch (InterruptedException e) {
+                stop();
+            }
+            return false;
+        }
+
+        synchronized void stop() {
+            jobs.forEach(job -> job.giveUp("the node is stopping"));
+            notifyAll();
+        }
+
+        synchronized void awaitEnd(long untilNanos) throws InterruptedException {
+            while (works && untilNanos - System.nanoTime() > 0) {
+                TimeUnit.NANOSECONDS.timedWait(this, untilNanos - System.nanoTime());
+            }
+            if (works) {
+                LOG.warn("a digest in data dir {} takes long to break off", id);
+            }
         }
     }
 
     /** Breaks off what is under way, and lets go of what is held. Waits for it. */
     @Override
     public void close() {
-        closed.countDown();
-        thread.shutdownNow();
-        synchronized (this) {
-            jobs.values().forEach(of -> of.forEach(job -> job.giveUp("the node is stopping")));
-        }
+        closed = true;
+        dirs.values().forEach(Dir::stop);
+        long untilNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(END_SECONDS);
         try {
-            if (!thread.awaitTermination(END_SECONDS, TimeUnit.SECONDS)) {
-                LOG.warn("a digest takes long to break off");
+            for (Dir dir : dirs.values()) {
+                dir.awaitEnd(untilNanos);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -6,6 +6,8 @@ import io.mirach.admin.VerificationView.Verdict;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Proof;
+import io.mirach.model.Proofs;
 import io.mirach.model.Replica;
 import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.metadata.GroupCommand;
@@ -20,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -30,7 +33,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Has every placement group scrubbed again and again, on the meta leader: of all that are due and
- * whole, one at a time on each node. The map keeps when a group was found well; what was not is
+ * whole, one at a time on each data dir. The map keeps when a group was found well; what was not is
  * tried again. A replica that differs from a majority is called suspect, so that it is made anew;
  * damaged blocks are repaired by the nodes that find them. Thread-safe; never blocks.
  */
@@ -49,7 +52,7 @@ public final class Scrubs {
         public static final Progress NONE = new Progress(OptionalInt.empty(), Optional.empty());
     }
 
-    /** Has a group's replicas read and compared; see {@link Verification#scrub}. */
+    /** Has a group's replicas read and compared; see {@link Comparisons#scrub}. */
     public interface Reading {
         CompletableFuture<VerificationView> scrub(
                 PlacementGroup group, Consumer<VerificationView> progress);
@@ -102,10 +105,10 @@ public final class Scrubs {
     /** Begins what should begin; called once per second or more often, while this node leads. */
     public synchronized void tend(ClusterImage image, ClusterSight sight) {
         groups.keySet().retainAll(image.placementGroups().keySet());
-        Set<String> busy = new HashSet<>();
+        Set<UUID> busy = new HashSet<>();
         image.placementGroups().values().stream()
                 .filter(group -> progress(group.id()).percent().isPresent())
-                .forEach(group -> busy.addAll(nodes(group)));
+                .forEach(group -> busy.addAll(dataDirs(group)));
         image.placementGroups().values().stream()
                 .filter(group -> group.state() == PlacementGroup.State.ACTIVE)
                 .filter(group -> group.scrub().isDue(sight.nowMs(), everyMs))
@@ -119,7 +122,7 @@ public final class Scrubs {
                                 .thenComparing(PlacementGroup::id))
                 .forEach(
                         group -> {
-                            Set<String> needed = nodes(group);
+                            Set<UUID> needed = dataDirs(group);
                             if (needed.stream().noneMatch(busy::contains)) {
                                 busy.addAll(needed);
                                 begin(group, sight.nowMs());
@@ -127,8 +130,10 @@ public final class Scrubs {
                         });
     }
 
-    private static Set<String> nodes(PlacementGroup group) {
-        return group.replicaSet().holders().stream().map(Replica::node).collect(Collectors.toSet());
+    private static Set<UUID> dataDirs(PlacementGroup group) {
+        return group.replicaSet().holders().stream()
+                .map(Replica::dataDir)
+                .collect(Collectors.toSet());
     }
 
     private boolean hasRested(PlacementGroupId id) {
@@ -203,9 +208,14 @@ public final class Scrubs {
                         group.id(),
                         view.replicas().get(0).doneBlocks(),
                         view.replicas().size());
+                // One that went on from a cursor is as old as its first piece.
+                Optional<Proof> resumed = Proofs.ofMembers(group, Proof.Kind.SCRUB);
                 metaLog.apply(
                                 new GroupCommand.Scrubbed(
-                                        group.id(), beganAtMs, group.scrub().orderedAtMs()))
+                                        group.id(),
+                                        resumed.map(Proof::beganAtMs).orElse(beganAtMs),
+                                        resumed.map(Proof::order)
+                                                .orElse(group.scrub().orderedAtMs())))
                         .exceptionally(
                                 refused -> {
                                     LOG.warn("{} is scrubbed again: {}", group.id(), refused + "");

@@ -14,6 +14,7 @@ import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
+import io.mirach.protocol.cluster.DigestPiece;
 import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.server.cluster.GroupOrders;
 import io.mirach.server.cluster.NodeObservations;
@@ -40,9 +41,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Proves that the replicas of a placement group hold the same: has them hash their states as of one
- * entry, and compares. The nodes know what came of it, so any meta leader can answer. Thread-safe;
- * never blocks.
+ * Has the replicas of a placement group hash their states as of one entry, and compares: one piece
+ * of a {@link Comparison}, or below level 4 the whole. Thread-safe; never blocks.
  */
 public final class Verification {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
@@ -50,6 +50,10 @@ public final class Verification {
     private static final long MAX_ID = 1L << 53;
     private static final long FIRST_LOOK_MS = 100;
     private static final long LAST_LOOK_MS = 2_000;
+    // The disks are idle from the end of a piece until it is seen.
+    private static final long LAST_LOOK_AT_PIECE_MS = 400;
+    // So long followers may know nothing of an order that their leader has applied.
+    private static final long UNHEARD_LIMIT_NANOS = TimeUnit.SECONDS.toNanos(5);
     // So long a replica that is behind may stand still.
     private static final long STILL_LIMIT_NANOS = TimeUnit.SECONDS.toNanos(60);
 
@@ -76,6 +80,14 @@ public final class Verification {
         this.thread = thread;
     }
 
+    /**
+     * What came of an order.
+     *
+     * @param nextExtent where the next piece begins; empty if no replica has read this one to its
+     *     end
+     */
+    record Outcome(VerificationView view, OptionalLong nextExtent) {}
+
     /** What is known of one replica: its digest, or why there is none. */
     record Answer(Replica replica, Optional<ReplicaDigest> digest, State otherwise, String detail) {
         static Answer of(Replica replica, ReplicaDigest digest) {
@@ -91,7 +103,7 @@ public final class Verification {
      * Has all members hash, unless they are about it already: a newer order would take the place of
      * the one before. Completes with the id of the order, once the leader has begun.
      */
-    public CompletableFuture<Long> begin(PlacementGroup group) {
+    CompletableFuture<Long> begin(PlacementGroup group) {
         Watch before = underWay.get(group.id());
         if (before == null) {
             return ofAll(group).id;
@@ -109,8 +121,8 @@ public final class Verification {
     }
 
     /** Completes, never with a failure, with what the members' nodes say. */
-    public CompletableFuture<VerificationView> look(PlacementGroup group, long id) {
-        return look(group, group.replicaSet().replicas(), id);
+    CompletableFuture<VerificationView> look(PlacementGroup group, long id) {
+        return look(group, group.replicaSet().replicas(), id).thenApply(Outcome::view);
     }
 
     /**
@@ -119,23 +131,39 @@ public final class Verification {
      *
      * @param progress told now and then, on any thread
      */
-    public CompletableFuture<VerificationView> scrub(
+    CompletableFuture<VerificationView> scrub(
             PlacementGroup group, Consumer<VerificationView> progress) {
         Watch watch = ofAll(group);
         watch.listeners.add(progress);
-        return watch.outcome;
+        return watch.outcome.thenApply(Outcome::view);
     }
 
     /** As {@link #scrub}, of these replicas only, and as fast as a replica may be brought up. */
-    public CompletableFuture<VerificationView> compare(
-            PlacementGroup group, List<Replica> replicas) {
-        Watch watch = new Watch(group, replicas);
+    CompletableFuture<VerificationView> compare(PlacementGroup group, List<Replica> replicas) {
+        Watch watch = new Watch(group, replicas, Optional.empty());
         watch.begin(replicas.stream().map(Replica::dataDir).toList());
+        return watch.outcome.thenApply(Outcome::view);
+    }
+
+    /** See {@link Comparison.Pieces}. */
+    CompletableFuture<Outcome> piece(
+            PlacementGroup group,
+            List<Replica> replicas,
+            boolean urgent,
+            DigestPiece piece,
+            Consumer<VerificationView> progress) {
+        Watch watch = new Watch(group, replicas, Optional.of(piece));
+        watch.listeners.add(progress);
+        watch.begin(urgent ? replicas.stream().map(Replica::dataDir).toList() : List.of());
         return watch.outcome;
     }
 
+    static long drawId() {
+        return ThreadLocalRandom.current().nextLong(1, MAX_ID);
+    }
+
     private Watch ofAll(PlacementGroup group) {
-        Watch mine = new Watch(group, group.replicaSet().replicas());
+        Watch mine = new Watch(group, group.replicaSet().replicas(), Optional.empty());
         Watch first = underWay.putIfAbsent(group.id(), mine);
         if (first != null) {
             return first;
@@ -149,22 +177,24 @@ public final class Verification {
     private final class Watch {
         private final PlacementGroup group;
         private final List<Replica> replicas;
+        private final Optional<DigestPiece> piece;
         private final List<Consumer<VerificationView>> listeners = new CopyOnWriteArrayList<>();
         private final CompletableFuture<Long> id = new CompletableFuture<>();
-        private final CompletableFuture<VerificationView> outcome = new CompletableFuture<>();
+        private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
         // One look at a time.
         private Optional<VerificationView> last = Optional.empty();
         private long movedNanos = System.nanoTime();
         private long pauseMs = FIRST_LOOK_MS;
 
-        Watch(PlacementGroup group, List<Replica> replicas) {
+        Watch(PlacementGroup group, List<Replica> replicas, Optional<DigestPiece> piece) {
             this.group = group;
             this.replicas = replicas;
+            this.piece = piece;
         }
 
         void begin(List<UUID> only) {
-            long drawn = ThreadLocalRandom.current().nextLong(1, MAX_ID);
-            orders.log(new GroupOrder.TakeDigest(group.id(), drawn, only))
+            long drawn = drawId();
+            orders.log(new GroupOrder.TakeDigest(group.id(), drawn, only, piece))
                     .whenComplete(
                             (begun, failure) -> {
                                 if (failure == null) {
@@ -180,17 +210,19 @@ public final class Verification {
         private void lookLater(long order) {
             try {
                 thread.schedule(
-                        () -> look(group, replicas, order).thenAccept(view -> seen(order, view)),
+                        () -> look(group, replicas, order).thenAccept(found -> seen(order, found)),
                         pauseMs,
                         TimeUnit.MILLISECONDS);
             } catch (RejectedExecutionException e) {
                 outcome.completeExceptionally(
                         new MirachException(ErrorCode.SHUTTING_DOWN, "this node is stopping", e));
             }
-            pauseMs = Math.min(2 * pauseMs, LAST_LOOK_MS);
+            pauseMs =
+                    Math.min(2 * pauseMs, piece.isPresent() ? LAST_LOOK_AT_PIECE_MS : LAST_LOOK_MS);
         }
 
-        private void seen(long order, VerificationView view) {
+        private void seen(long order, Outcome found) {
+            VerificationView view = found.view();
             long now = System.nanoTime();
             // One that runs may wait for its turn.
             if (last.filter(view::equals).isEmpty() || any(view.replicas(), State.RUNNING)) {
@@ -198,27 +230,33 @@ public final class Verification {
             }
             last = Optional.of(view);
             listeners.forEach(listener -> listener.accept(view));
-            if (view.settled() || now - movedNanos > STILL_LIMIT_NANOS) {
-                outcome.complete(view);
+            boolean unheard =
+                    now - movedNanos < UNHEARD_LIMIT_NANOS
+                            && view.replicas().stream().allMatch(r -> r.state() == State.UNKNOWN);
+            if ((view.settled() && !unheard) || now - movedNanos > STILL_LIMIT_NANOS) {
+                outcome.complete(found);
             } else {
                 lookLater(order);
             }
         }
     }
 
-    private CompletableFuture<VerificationView> look(
-            PlacementGroup group, List<Replica> replicas, long id) {
+    private CompletableFuture<Outcome> look(PlacementGroup group, List<Replica> replicas, long id) {
         List<CompletableFuture<Answer>> answers = new ArrayList<>();
         for (Replica replica : replicas) {
             answers.add(ask(group, replica, id));
         }
         return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
-                .thenApply(
-                        done ->
-                                judge(
-                                        group.id(),
-                                        id,
-                                        answers.stream().map(CompletableFuture::join).toList()));
+                .thenApply(done -> answers.stream().map(CompletableFuture::join).toList())
+                .thenApply(all -> new Outcome(judge(group.id(), id, all), nextExtent(all)));
+    }
+
+    /** Replicas that differ may disagree on it; the lowest leaves nothing out. */
+    private static OptionalLong nextExtent(List<Answer> answers) {
+        return answers.stream()
+                .flatMap(answer -> answer.digest().stream())
+                .flatMapToLong(digest -> digest.nextExtent().stream())
+                .min();
     }
 
     private CompletableFuture<Answer> ask(PlacementGroup group, Replica replica, long id) {
@@ -261,21 +299,23 @@ public final class Verification {
         Optional<String> majority = majority(answers, index);
         List<Result> results =
                 answers.stream().map(a -> result(a, ordered, index, majority)).toList();
-        Verdict verdict =
-                any(results, State.DIFFERENT)
-                        ? Verdict.DIFFERENT
-                        : any(results, State.DAMAGED)
-                                ? Verdict.DAMAGED
-                                : !results.isEmpty()
-                                                && results.stream()
-                                                        .allMatch(r -> r.state() == State.DONE)
-                                        ? Verdict.EQUAL
-                                        : Verdict.INCOMPLETE;
         boolean settled = !any(results, State.RUNNING) && !any(results, State.BEHIND);
-        return new VerificationView(group.value(), id, verdict, settled, results);
+        return new VerificationView(group.value(), id, verdict(results), settled, results);
     }
 
-    private static boolean any(List<Result> results, State state) {
+    static Verdict verdict(List<Result> results) {
+        if (any(results, State.DIFFERENT)) {
+            return Verdict.DIFFERENT;
+        }
+        if (any(results, State.DAMAGED)) {
+            return Verdict.DAMAGED;
+        }
+        return !results.isEmpty() && results.stream().allMatch(r -> r.state() == State.DONE)
+                ? Verdict.EQUAL
+                : Verdict.INCOMPLETE;
+    }
+
+    static boolean any(List<Result> results, State state) {
         return results.stream().anyMatch(result -> result.state() == state);
     }
 

@@ -1,7 +1,9 @@
 package io.mirach.server.metadata;
 
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Proof;
 import io.mirach.model.Replica;
 import io.mirach.model.ReplicaMove;
 import java.util.List;
@@ -97,6 +99,44 @@ public sealed interface GroupCommand extends MetaCommand {
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return RecoveryChanges.discard(state, image, this);
+        }
+    }
+
+    /** A data dir has a new replica, of which nothing is proven. */
+    record ReplicaRebuilt(PlacementGroupId placementGroup, UUID raftGroupId, UUID dataDir)
+            implements GroupCommand {
+        @Override
+        public MetaTransition apply(MetaState state, ClusterImage image) {
+            return ScrubChanges.rebuilt(state, image, this);
+        }
+
+        @Override
+        public int level() {
+            return ClusterLevel.CHECKS_AT_APPLY;
+        }
+    }
+
+    /**
+     * A comparison has got so far. Refused if a replica was rebuilt meanwhile.
+     *
+     * @param generation of the group's proofs before the pieces were ordered
+     * @param ended the map is to forget it
+     */
+    record NoteProof(
+            PlacementGroupId placementGroup,
+            UUID raftGroupId,
+            long generation,
+            Proof proof,
+            boolean ended)
+            implements GroupCommand {
+        @Override
+        public MetaTransition apply(MetaState state, ClusterImage image) {
+            return ScrubChanges.note(state, image, this);
+        }
+
+        @Override
+        public int level() {
+            return ClusterLevel.CHECKS_AT_APPLY;
         }
     }
 

@@ -26,6 +26,8 @@ import io.mirach.model.ClusterImage;
     @JsonSubTypes.Type(value = GroupCommand.DiscardReplaced.class, name = "discard-replaced"),
     @JsonSubTypes.Type(value = GroupCommand.OrderScrub.class, name = "order-scrub"),
     @JsonSubTypes.Type(value = GroupCommand.Scrubbed.class, name = "scrubbed"),
+    @JsonSubTypes.Type(value = GroupCommand.ReplicaRebuilt.class, name = "replica-rebuilt"),
+    @JsonSubTypes.Type(value = GroupCommand.NoteProof.class, name = "note-proof"),
     @JsonSubTypes.Type(value = VolumeCommand.CreateVolume.class, name = "create-volume"),
     @JsonSubTypes.Type(value = VolumeCommand.SetStrictReads.class, name = "set-strict-reads"),
     @JsonSubTypes.Type(value = VolumeCommand.SetIoLimits.class, name = "set-io-limits"),

@@ -124,6 +124,7 @@ final class MetaLeadership implements Outlook {
         groupsPlannedAtMs = nowMs;
         replicaChangesPlanned = observations.replicaChanges();
         ClusterSight sight = sight(image);
+        certification.tend(image, sight);
         scrubs.tend(image, sight);
         missedDeletions.tend(image, sight);
         List<Step> steps = PlacementDriver.plan(image, sight);

@@ -15,7 +15,9 @@ import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.cluster.SealTerms;
 import io.mirach.server.cluster.StoredBytesSurvey;
 import io.mirach.server.maintenance.Certification;
+import io.mirach.server.maintenance.Comparisons;
 import io.mirach.server.maintenance.MissedDeletions;
+import io.mirach.server.maintenance.ProofLedger;
 import io.mirach.server.maintenance.Scrubs;
 import io.mirach.server.maintenance.Verification;
 import io.mirach.server.metadata.MetaState;
@@ -46,7 +48,7 @@ final class MetaServices implements MetadataStateMachine.Listener {
     private final MetaGroup meta;
     private final NodeObservations observations;
     private final AttachmentTerms terms;
-    private final Verification verification;
+    private final Comparisons comparisons;
     private final Scrubs scrubs;
     private final StoredBytesSurvey survey;
     private final ClusterService service;
@@ -69,17 +71,20 @@ final class MetaServices implements MetadataStateMachine.Listener {
                 new NodeObservations(System::nanoTime, () -> links.map().topology().nodes().size());
         this.terms = new AttachmentTerms(config.attachmentTerm(), System::nanoTime);
         GroupOrders groupOrders = new GroupOrders(links.routing());
-        this.verification =
+        Verification verification =
                 new Verification(
                         links.map()::image,
                         links.connections()::request,
                         observations,
                         groupOrders,
                         threads.reconcile);
-        Certification certification = new Certification(verification::compare, observations);
+        ProofLedger ledger = new ProofLedger(meta);
+        this.comparisons = new Comparisons(verification, ledger, links.security().clock()::millis);
+        Certification certification =
+                new Certification(comparisons::certify, observations, ledger, System::nanoTime);
         this.scrubs =
                 new Scrubs(
-                        verification::scrub,
+                        comparisons::scrub,
                         observations,
                         meta::propose,
                         config.replication().scrubEvery(),
@@ -130,7 +135,7 @@ final class MetaServices implements MetadataStateMachine.Listener {
                         service,
                         survey,
                         new BlockQueries(links.routing()),
-                        verification,
+                        comparisons,
                         scrubs,
                         leadership,
                         lastAnswer,

@@ -56,8 +56,7 @@ public record ClusterSight(
 
     /** Whether a group's members are those of the map, up, current and sound, and none changes. */
     public boolean isWhole(PlacementGroup group) {
-        return new GroupInSight(GroupStep.Group.of(group), group.replicaSet(), leaderOf(group))
-                .isWhole();
+        return GroupInSight.of(group, this).isWhole();
     }
 
     Optional<LeaderView> leaderOf(PlacementGroup group) {

@@ -2,6 +2,7 @@ package io.mirach.server.placement;
 
 import io.mirach.model.ClusterImage;
 import io.mirach.model.PlacementGroup;
+import io.mirach.model.Proofs;
 import io.mirach.model.Replica;
 import io.mirach.model.ReplicaSet;
 import java.util.ArrayList;
@@ -16,12 +17,25 @@ import java.util.stream.Collectors;
  * A group that was created, or at least on so many members that it has a leader: one that never
  * creates its replica is replaced as any other.
  */
-record GroupInSight(GroupStep.Group group, ReplicaSet replicaSet, Optional<LeaderView> leader) {
+record GroupInSight(
+        GroupStep.Group group, ReplicaSet replicaSet, Optional<LeaderView> leader, Proofs proofs) {
+    static GroupInSight of(PlacementGroup group, ClusterSight sight) {
+        return new GroupInSight(
+                GroupStep.Group.of(group),
+                group.replicaSet(),
+                sight.leaderOf(group),
+                Proofs.of(group));
+    }
+
     /** The meta group, then the placement groups by number. */
     static List<GroupInSight> all(ClusterImage image, ClusterSight sight) {
         List<GroupInSight> groups = new ArrayList<>();
         groups.add(
-                new GroupInSight(GroupStep.Group.meta(image), image.metaReplicas(), sight.meta()));
+                new GroupInSight(
+                        GroupStep.Group.meta(image),
+                        image.metaReplicas(),
+                        sight.meta(),
+                        Proofs.NONE));
         image.placementGroups().values().stream()
                 .filter(
                         group ->
@@ -29,12 +43,7 @@ record GroupInSight(GroupStep.Group group, ReplicaSet replicaSet, Optional<Leade
                                         || group.state() == PlacementGroup.State.CREATING
                                                 && sight.leaderOf(group).isPresent())
                 .sorted(Comparator.comparing(PlacementGroup::id))
-                .map(
-                        group ->
-                                new GroupInSight(
-                                        GroupStep.Group.of(group),
-                                        group.replicaSet(),
-                                        sight.leaderOf(group)))
+                .map(group -> of(group, sight))
                 .forEach(groups::add);
         return groups;
     }
@@ -44,11 +53,12 @@ record GroupInSight(GroupStep.Group group, ReplicaSet replicaSet, Optional<Leade
         return leader.filter(view -> !view.members().voters().isEmpty());
     }
 
-    /** Whether its members are those of the map, up and current, and nothing changes. */
+    /** Whether its members are those of the map, up, current and proven, and nothing changes. */
     boolean isWhole() {
         Set<UUID> members =
                 replicaSet.replicas().stream().map(Replica::dataDir).collect(Collectors.toSet());
         return replicaSet.move().isEmpty()
+                && members.stream().noneMatch(proofs::unproven)
                 && known().filter(
                                 view ->
                                         view.members().voters().equals(members)

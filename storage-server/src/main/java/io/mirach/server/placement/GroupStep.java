@@ -127,13 +127,15 @@ public sealed interface GroupStep extends Step {
      * Give a replica that has caught up its vote, once it is proven to hold what the leader holds.
      *
      * @param insteadOf the one whose vote it takes over
+     * @param early it replaces a missing replica, and votes before its blocks are compared
      */
     record PromoteReplica(
             Group group,
             UUID leader,
             UUID dataDir,
             LeaderView.Members members,
-            Optional<UUID> insteadOf)
+            Optional<UUID> insteadOf,
+            boolean early)
             implements OfMembers {
         @Override
         public <T> T takenBy(Taker<T> taker) {

@@ -13,9 +13,9 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Who should lead: the preferred leader, unless its node is to be left alone, or its disk is slow;
- * and the preferred leaders spread evenly over the nodes. One change at a time: each stops its
- * group for a moment. Pure.
+ * Who should lead: the preferred leader, unless its node is to be left alone, its disk is slow, or
+ * it is unproven; and the preferred leaders spread evenly over the nodes. One change at a time:
+ * each stops its group for a moment. Pure.
  */
 final class LeaderPlan {
     // A leader on a node that is to be left alone need not rest first; but a hand-over takes a
@@ -59,6 +59,12 @@ final class LeaderPlan {
                                                 .map(Replica::dataDir)
                                                 .filter(dir -> mayLead(group, view, dir))
                                                 .min(Comparator.comparingInt(this::leadsNow)));
+        // A slow leader is better than one that may hold a wrong block.
+        if (to.isEmpty() && group.proofs().unproven(view.leader())) {
+            to =
+                    view.witness(view.leader(), group.proofs())
+                            .filter(dir -> !group.proofs().unproven(dir));
+        }
         return to.filter(dir -> !dir.equals(view.leader()))
                 .map(dir -> new GroupStep.MoveLeader(group.group(), view.leader(), dir));
     }
@@ -74,6 +80,7 @@ final class LeaderPlan {
         boolean leaves =
                 group.replicaSet().move().filter(m -> m.from().dataDir().equals(dir)).isPresent();
         return !leaves
+                && !group.proofs().unproven(dir)
                 && !sight.slow().contains(dir)
                 && view.members().voters().contains(dir)
                 && view.isCurrent(dir)

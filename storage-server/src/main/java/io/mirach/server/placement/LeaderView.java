@@ -1,5 +1,9 @@
 package io.mirach.server.placement;
 
+import io.mirach.model.Proofs;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 
@@ -56,5 +60,32 @@ public record LeaderView(UUID leader, Set<UUID> caughtUp, long stableMs, Members
     /** Whether a member has nearly all that there is. */
     public boolean isCurrent(UUID dataDir) {
         return dataDir.equals(leader) || caughtUp.contains(dataDir);
+    }
+
+    /** Whether a member is current, and its replica can be used. */
+    boolean isUseful(UUID dataDir) {
+        return isCurrent(dataDir) && members.isSound(dataDir);
+    }
+
+    /**
+     * The voter with which a new replica can be compared now, the leader if possible. An unproven
+     * one will do only if all proven ones are lost or spoiled.
+     */
+    public Optional<UUID> witness(UUID rebuilt, Proofs proofs) {
+        if (!isUseful(rebuilt)) {
+            return Optional.empty();
+        }
+        List<UUID> others =
+                members.voters().stream()
+                        .filter(dir -> !dir.equals(rebuilt))
+                        .filter(
+                                dir ->
+                                        !members.lost().contains(dir)
+                                                && !members.spoiled().contains(dir))
+                        .toList();
+        boolean noneProven = others.stream().allMatch(proofs::unproven);
+        return others.stream()
+                .filter(dir -> isUseful(dir) && (noneProven || !proofs.unproven(dir)))
+                .min(Comparator.comparing(dir -> !dir.equals(leader)));
     }
 }

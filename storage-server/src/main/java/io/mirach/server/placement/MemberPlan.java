@@ -4,6 +4,7 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.Replica;
 import io.mirach.model.ReplicaMove;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -57,7 +58,12 @@ final class MemberPlan {
             if (isReady(view, dir)) {
                 return Optional.of(
                         new GroupStep.PromoteReplica(
-                                group.group(), view.leader(), dir, members, Optional.empty()));
+                                group.group(),
+                                view.leader(),
+                                dir,
+                                members,
+                                Optional.empty(),
+                                group.proofs().unproven(dir)));
             }
         }
         return Optional.empty();
@@ -68,7 +74,8 @@ final class MemberPlan {
         LeaderView.Members members = view.members();
         boolean spoiled = members.spoiled().contains(dir);
         boolean needed = members.lost().contains(dir) || !members.include(dir);
-        if (!members.up().contains(dir) || !needed && !(spoiled && isDispensable(view, dir))) {
+        if (!members.up().contains(dir)
+                || !needed && !(spoiled && isDispensable(group, view, dir))) {
             return Optional.empty();
         }
         return view.leader().equals(dir)
@@ -79,15 +86,15 @@ final class MemberPlan {
 
     /**
      * Whether a member may be discarded: without it, there is still a majority of the voters that
-     * are current and whole. Part of what is discarded may be good, and all that there is.
+     * are current, sound and proven. Part of what is discarded may be good, and all that there is.
      */
-    private static boolean isDispensable(LeaderView view, UUID dir) {
+    private static boolean isDispensable(GroupInSight group, LeaderView view, UUID dir) {
         Set<UUID> voters = view.members().voters();
         long others =
                 voters.stream()
                         .filter(voter -> !voter.equals(dir))
-                        .filter(view.members()::isSound)
-                        .filter(view::isCurrent)
+                        .filter(view::isUseful)
+                        .filter(voter -> !group.proofs().unproven(voter))
                         .count();
         return 2 * others > voters.size();
     }
@@ -113,6 +120,10 @@ final class MemberPlan {
         if (!isReady(view, to)) {
             return follow(group, view, to);
         }
+        boolean early = group.proofs().unproven(to);
+        if (early && !isMissing(view, move)) {
+            return Optional.empty();
+        }
         return canGo && view.leader().equals(from)
                 ? handOver(group, view)
                 : Optional.of(
@@ -121,25 +132,46 @@ final class MemberPlan {
                                 view.leader(),
                                 to,
                                 members,
-                                Optional.of(from).filter(dir -> canGo)));
+                                Optional.of(from).filter(dir -> canGo),
+                                early));
     }
 
     /**
-     * Whether the group can do without whom a move replaces. Not while another replica is missing,
-     * unless it is of no use itself: it may be one of two good copies. Nor if too few voters would
-     * stay: Raft refuses a change in which as many are new as are old ones.
+     * Whether the group lacks the replica that a move replaces. A restart during a planned move
+     * does not count.
+     */
+    private static boolean isMissing(LeaderView view, ReplicaMove move) {
+        UUID from = move.from().dataDir();
+        boolean planned =
+                move.reason() == ReplicaMove.Reason.DRAIN
+                        || move.reason() == ReplicaMove.Reason.REBALANCE;
+        return !view.members().voters().contains(from)
+                || view.members().lost().contains(from)
+                || (!planned && !view.isUseful(from));
+    }
+
+    private static boolean areProven(GroupInSight group) {
+        return group.replicaSet().target().stream()
+                .map(Replica::dataDir)
+                .noneMatch(group.proofs()::unproven);
+    }
+
+    /**
+     * Whether the group can do without whom a move replaces. Not while another replica is missing
+     * or unproven, unless it is of no use itself: it may be one of two good copies. Nor if too few
+     * voters would stay: Raft refuses a change in which as many are new as are old ones.
      */
     private static boolean canGo(GroupInSight group, LeaderView view, ReplicaMove move) {
         UUID from = move.from().dataDir();
         LeaderView.Members members = view.members();
-        boolean useful = view.isCurrent(from) && members.isSound(from);
+        boolean useful = view.isUseful(from);
         boolean complete =
                 group.replicaSet().target().stream()
                         .filter(replica -> !replica.equals(move.to()))
                         .map(Replica::dataDir)
                         .allMatch(dir -> members.voters().contains(dir) && view.isCurrent(dir));
         long staying = members.voters().stream().filter(voter -> !voter.equals(from)).count();
-        return (complete || !useful) && staying > 1;
+        return ((complete && areProven(group)) || !useful) && staying > 1;
     }
 
     /** A member that the map does not know goes, once those that it knows are there. */
@@ -157,6 +189,7 @@ final class MemberPlan {
                         .allMatch(replica -> members.voters().contains(replica.dataDir()));
         return members.voters().stream()
                 .filter(voter -> complete && !known.contains(voter))
+                .filter(voter -> areProven(group) || !view.isUseful(voter))
                 .findFirst()
                 .flatMap(voter -> without(group, view, voter));
     }
@@ -169,14 +202,14 @@ final class MemberPlan {
                                 group.group(), view.leader(), dir, view.members()));
     }
 
-    /** A leader that is to go hands over first, to one that stays. */
+    /** A leader that is to go hands over first, to one that stays, if possible a proven one. */
     private static Optional<Step> handOver(GroupInSight group, LeaderView view) {
         return group.replicaSet().target().stream()
                 .map(Replica::dataDir)
                 .filter(dir -> !dir.equals(view.leader()))
                 .filter(dir -> view.members().voters().contains(dir))
                 .filter(view.caughtUp()::contains)
-                .findFirst()
+                .min(Comparator.comparing(group.proofs()::unproven))
                 .map(dir -> new GroupStep.MoveLeader(group.group(), view.leader(), dir));
     }
 

@@ -152,7 +152,6 @@ public final class GroupSteps implements GroupStep.Taker<CompletableFuture<Void>
         List<ReplicaOrder.Member> withSelf = new ArrayList<>(learners);
         ReplicaOrder.Member self = member(step.dataDir());
         withSelf.add(self);
-        certification.forget(group, step.dataDir());
         return change(leader, group, expected, voters, learners)
                 .thenCompose(changed -> discardSpoiled(step, changed).thenApply(done -> changed))
                 .thenCompose(
@@ -167,12 +166,21 @@ public final class GroupSteps implements GroupStep.Taker<CompletableFuture<Void>
                                                 voters,
                                                 self,
                                                 changed)))
+                .thenCompose(created -> voidProofs(step))
                 .thenCompose(
-                        created -> {
+                        voided -> {
                             observations.madeAnew(group, step.dataDir());
                             return change(leader, group, ids(voters), voters, withSelf);
                         })
                 .thenAccept(done -> {});
+    }
+
+    /** Between the two lives of a replica, when neither gets entries: no comparison spans both. */
+    private CompletableFuture<Void> voidProofs(GroupStep.RebuildReplica step) {
+        return step.group()
+                .placementGroup()
+                .map(id -> certification.rebuilt(id, step.group().raftGroupId(), step.dataDir()))
+                .orElseGet(() -> CompletableFuture.completedFuture(null));
     }
 
     /** What cannot be trusted must not be what the new replica begins with. */
@@ -200,7 +208,8 @@ public final class GroupSteps implements GroupStep.Taker<CompletableFuture<Void>
                                 certification.certify(
                                         group,
                                         replica(current, step.leader()),
-                                        replica(current, step.dataDir())))
+                                        replica(current, step.dataDir()),
+                                        step.early()))
                 .orElseGet(() -> CompletableFuture.completedFuture(null));
     }
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mirach.model.Epoch;
 import io.mirach.model.LayerId;
 import io.mirach.model.Slot;
+import io.mirach.protocol.cluster.DigestPiece;
 import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.protocol.data.WriteIdentity;
 import io.mirach.protocol.data.WriteRequest;
@@ -16,6 +17,7 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -155,6 +157,23 @@ class ChunkCommandCodecTest {
                 Commands.order(
                         new GroupOrder.TakeDigest(Commands.PG, 258, List.of(new UUID(3, 4)))),
                 "0108" + "0000000000000102" + "00000001" + "0000000000000003" + "0000000000000004");
+    }
+
+    @Test
+    void takeDigestOfAPiece() {
+        requireGolden(
+                Commands.order(
+                        new GroupOrder.TakeDigest(
+                                Commands.PG,
+                                258,
+                                List.of(),
+                                Optional.of(new DigestPiece(2, 7, 9)))),
+                "011f"
+                        + "0000000000000102"
+                        + "00000000"
+                        + "00000002"
+                        + "0000000000000007"
+                        + "00000009");
     }
 
     @Test

@@ -2,8 +2,11 @@ package io.mirach.server.chunk;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.mirach.model.LayerId;
+import io.mirach.model.Proof;
+import io.mirach.protocol.cluster.DigestPiece;
 import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.server.Seeds;
 import io.mirach.server.cluster.ReplicaDigest;
@@ -20,6 +23,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.UUID;
@@ -258,6 +262,33 @@ class DigestTest {
                 new DigestOrder(id, only),
                 leader.machine.export(),
                 spaceLow::get);
+    }
+
+    @Test
+    void aCertificationOvertakesAScrubAndEachDirHasItsOwnPace() {
+        UUID other = new UUID(5, 55);
+        Optional<DigestPiece> piece = Optional.of(new DigestPiece(1, 0, 100));
+        try (Digests digests = digests(1)) {
+            for (UUID dir : List.of(DIR, other)) {
+                digests.begin(
+                        dir,
+                        Replica.GROUP,
+                        new DigestOrder(1, List.of(), piece),
+                        leader.machine.export(),
+                        () -> false);
+                ReplicaDigest.Query query = new ReplicaDigest.Query(dir, Replica.GROUP, 1);
+                await().atMost(Duration.ofSeconds(30))
+                        .until(() -> digests.answer(query).bytes() > 0);
+            }
+            digests.begin(
+                    DIR,
+                    Replica.GROUP,
+                    new DigestOrder(2, List.of(DIR), piece),
+                    leader.machine.export(),
+                    () -> false);
+            assertThat(ended(digests, 2).nextExtent()).hasValue(Proof.Cursor.END);
+            assertThat(answer(digests, 1).state()).isEqualTo(ReplicaDigest.State.RUNNING);
+        }
     }
 
     private static ReplicaDigest answer(Digests digests, long id) {

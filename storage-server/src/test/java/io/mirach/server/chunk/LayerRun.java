@@ -2,6 +2,7 @@ package io.mirach.server.chunk;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mirach.model.Base;
 import io.mirach.model.Block;
 import io.mirach.model.BlockRange;
 import io.mirach.model.LayerId;
@@ -167,6 +168,27 @@ final class LayerRun implements AutoCloseable {
                 Commands.order(
                         new GroupOrder.SealLayer(
                                 Commands.PG, guest.volume, guest.head, newHead, id)));
+        guest.head = newHead;
+    }
+
+    void rollBack(Guest guest) {
+        if (guest.snapshots.isEmpty() || guest.snapshots.size() == MAX_SNAPSHOTS) {
+            return;
+        }
+        long target = any(List.copyOf(guest.snapshots.keySet()));
+        LayerId newHead = new LayerId(nextId++);
+        long id = guest.head.value();
+        GroupOrder order =
+                new GroupOrder.SealLayer(
+                        Commands.PG,
+                        guest.volume,
+                        guest.head,
+                        newHead,
+                        id,
+                        Optional.of(new Base(target, newHead)));
+        assertThat(apply(Commands.order(order))).isEqualTo(ErrorCode.OK);
+        guest.snapshots.put(id, guest.model);
+        guest.model = guest.snapshots.get(target).copy();
         guest.head = newHead;
     }
 

@@ -13,6 +13,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.metadata.MetaFixtures;
+import io.mirach.server.metadata.MetaState;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -34,12 +35,22 @@ class CertificationTest {
     private CompletableFuture<VerificationView> outcome = new CompletableFuture<>();
     private int compared;
     private final Certification certification =
-            new Certification(this::compare, new NodeObservations(() -> 0, () -> 3));
+            new Certification(
+                    this::compare,
+                    new NodeObservations(() -> 0, () -> 3),
+                    new ProofLedger(
+                            () -> MetaState.EMPTY,
+                            () -> true,
+                            command -> {
+                                throw new AssertionError("logged below level 4: " + command);
+                            }),
+                    () -> 0);
 
     private CompletableFuture<VerificationView> compare(
-            PlacementGroup group, List<Replica> replicas) {
+            PlacementGroup group, Replica voter, Replica rebuilt, boolean recordsOnly) {
         assertThat(group).isEqualTo(GROUP);
-        assertThat(replicas).containsExactly(VOTER, LEARNER);
+        assertThat(recordsOnly).isFalse();
+        assertThat(List.of(voter, rebuilt)).containsExactly(VOTER, LEARNER);
         compared++;
         outcome = new CompletableFuture<>();
         return outcome;
@@ -61,7 +72,7 @@ class CertificationTest {
     }
 
     private CompletableFuture<Void> certify() {
-        return certification.certify(GROUP, VOTER, LEARNER);
+        return certification.certify(GROUP, VOTER, LEARNER, false);
     }
 
     private static MirachException failure(CompletableFuture<Void> outcome) {
@@ -81,7 +92,7 @@ class CertificationTest {
         assertThat(first).isCompleted();
         assertThat(certify()).isCompleted();
         assertThat(compared).isEqualTo(1);
-        certification.forget(RAFT_GROUP, LEARNER.dataDir());
+        certification.rebuilt(GROUP.id(), RAFT_GROUP, LEARNER.dataDir());
         assertThat(certify()).isNotDone();
         certification.begin();
         assertThat(certify()).isNotDone();

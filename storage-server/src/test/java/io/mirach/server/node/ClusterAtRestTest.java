@@ -41,6 +41,7 @@ import io.mirach.server.cluster.SealTerms;
 import io.mirach.server.cluster.StoredBytes;
 import io.mirach.server.maintenance.Certification;
 import io.mirach.server.maintenance.MissedDeletions;
+import io.mirach.server.maintenance.ProofLedger;
 import io.mirach.server.maintenance.Scrubs;
 import io.mirach.server.metadata.AccessCommand;
 import io.mirach.server.metadata.DirectMetaLog;
@@ -141,7 +142,10 @@ class ClusterAtRestTest {
                         observations,
                         terms,
                         new Certification(
-                                (group, replicas) -> new CompletableFuture<>(), observations),
+                                (group, voter, rebuilt, recordsOnly) -> new CompletableFuture<>(),
+                                observations,
+                                new ProofLedger(meta),
+                                () -> nanos()),
                         new Scrubs(
                                 (group, progress) -> CompletableFuture.completedFuture(well(group)),
                                 observations,

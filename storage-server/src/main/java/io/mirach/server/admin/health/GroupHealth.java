@@ -31,6 +31,15 @@ final class GroupHealth {
                             + " MiB";
         }
 
+        private static String compared(PgView.Unproven proof) {
+            return proof.totalBytes() == 0
+                    ? "not compared yet"
+                    : (proof.doneBytes() >> 20)
+                            + " of "
+                            + (proof.totalBytes() >> 20)
+                            + " MiB compared";
+        }
+
         private Optional<String> damage() {
             PgView.Damage damage = member.damage();
             return damage.beyondRepair()
@@ -48,6 +57,7 @@ final class GroupHealth {
                     + member.lostBecause()
                             .or(this::damage)
                             .or(() -> member.backfill().map(Troubled::progress))
+                            .or(() -> member.unproven().map(Troubled::compared))
                             .map(because -> ": " + because)
                             .orElse(
                                     member.lagEntries() < 0
@@ -199,6 +209,9 @@ final class GroupHealth {
         if (still.contains(member.dataDir(), pg.raftGroupId())) {
             return Optional.of("REPLICA_STALLED");
         }
+        if (member.unproven().isPresent()) {
+            return Optional.of("REPLICA_UNPROVEN");
+        }
         return member.lagEntries() > ClusterReports.LAGGING_ENTRIES
                 ? Optional.of("REPLICA_LAGS")
                 : Optional.empty();
@@ -259,6 +272,15 @@ final class GroupHealth {
                             have
                                     + " that stands still: it applies nothing, though more is committed",
                             "look at the disk and the log of that node; restart it if it stays so",
+                            items);
+            case "REPLICA_UNPROVEN" ->
+                    reasons.add(
+                            Health.WARN,
+                            code,
+                            have
+                                    + " that is new and unproven: it votes, and its blocks are"
+                                    + " being compared",
+                            "mirach pg ls --watch",
                             items);
             case "REPLICA_WITHOUT_VOTE" ->
                     reasons.add(

@@ -20,6 +20,8 @@ import io.mirach.model.NbdUri;
 import io.mirach.model.Origin;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Proof;
+import io.mirach.model.Proofs;
 import io.mirach.model.Replica;
 import io.mirach.model.ReplicaSet;
 import io.mirach.model.Snapshot;
@@ -204,6 +206,10 @@ public final class ClusterReports {
             PgView.Scrub scrub,
             Optional<PgView.Recovery> recovery) {
         Optional<ReplicaStatus> leader = seen.leader(raftGroupId);
+        Proofs proofs =
+                id == 0
+                        ? Proofs.NONE
+                        : Proofs.of(image.placementGroups().get(new PlacementGroupId(id)));
         List<PgView.Member> members =
                 set.holders().stream()
                         .map(
@@ -212,7 +218,8 @@ public final class ClusterReports {
                                                 replica,
                                                 raftGroupId,
                                                 leader,
-                                                !set.replicas().contains(replica)))
+                                                !set.replicas().contains(replica),
+                                                proofs))
                         .toList();
         boolean whole =
                 members.stream()
@@ -224,6 +231,7 @@ public final class ClusterReports {
                                                         .equals(ReplicaStatus.Role.LISTENER.name())
                                                 && m.lostBecause().isEmpty()
                                                 && m.damage().intact()
+                                                && m.unproven().isEmpty()
                                                 && !m.needsBackfill()
                                                 && !seen.stillReplicas()
                                                         .contains(m.dataDir(), raftGroupId)
@@ -253,7 +261,11 @@ public final class ClusterReports {
     }
 
     private PgView.Member member(
-            Replica replica, UUID raftGroupId, Optional<ReplicaStatus> leader, boolean incoming) {
+            Replica replica,
+            UUID raftGroupId,
+            Optional<ReplicaStatus> leader,
+            boolean incoming,
+            Proofs proofs) {
         Optional<NodeHeartbeat.ReplicaReport> report = seen.report(replica, raftGroupId);
         Optional<ReplicaStatus> own = report.map(NodeHeartbeat.ReplicaReport::status);
         Optional<ReplicaStatus.Follower> asFollower =
@@ -287,7 +299,18 @@ public final class ClusterReports {
                 incoming,
                 report.map(NodeHeartbeat.ReplicaReport::damage)
                         .map(ClusterReports::damage)
-                        .orElse(PgView.Damage.NONE));
+                        .orElse(PgView.Damage.NONE),
+                proofs.certification(replica.dataDir()).flatMap(ClusterReports::unproven));
+    }
+
+    private static Optional<PgView.Unproven> unproven(Proof proof) {
+        return Optional.of(proof.cursor())
+                .filter(at -> !proof.complete())
+                .map(
+                        at ->
+                                new PgView.Unproven(
+                                        at.doneBlocks() * Block.BYTES,
+                                        at.totalBlocks() * Block.BYTES));
     }
 
     private static PgView.Damage damage(NodeHeartbeat.Damage seen) {

@@ -6,7 +6,7 @@ import io.mirach.admin.VerificationView;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.server.admin.leader.MetaLeader;
-import io.mirach.server.maintenance.Verification;
+import io.mirach.server.maintenance.Comparisons;
 import io.mirach.server.metadata.GroupCommand;
 import java.time.Clock;
 import java.util.List;
@@ -14,12 +14,12 @@ import java.util.List;
 /** The admin API's part about scrubs and verifications, on the meta leader. Blocks. Thread-safe. */
 public final class ScrubAdmin {
     private final MetaLeader leader;
-    private final Verification verification;
+    private final Comparisons comparisons;
     private final Clock clock;
 
-    public ScrubAdmin(MetaLeader leader, Verification verification, Clock clock) {
+    public ScrubAdmin(MetaLeader leader, Comparisons comparisons, Clock clock) {
         this.leader = leader;
-        this.verification = verification;
+        this.comparisons = comparisons;
         this.clock = clock;
     }
 
@@ -28,14 +28,14 @@ public final class ScrubAdmin {
         leader.awaitReady();
         PlacementGroup group = leader.requireGroup(pg);
         return new VerificationOrder(
-                pg, MetaLeader.join(verification.begin(group), MetaLeader.CHANGE_TIMEOUT_MS));
+                pg, MetaLeader.join(comparisons.verify(group), MetaLeader.CHANGE_TIMEOUT_MS));
     }
 
     public VerificationView verification(int pg, long digest) throws InterruptedException {
         leader.awaitObserved();
         leader.awaitReady();
         return MetaLeader.join(
-                verification.look(leader.requireGroup(pg), digest), MetaLeader.SURVEY_TIMEOUT_MS);
+                comparisons.look(leader.requireGroup(pg), digest), MetaLeader.SURVEY_TIMEOUT_MS);
     }
 
     public void scrub(ScrubRequest request) {

@@ -10,6 +10,7 @@ import io.mirach.server.store.rocks.RecordScan;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ReadOptions;
@@ -55,6 +56,10 @@ final class BlockSizes {
             iterator.status();
         }
         return new BlockSizes(byLayer);
+    }
+
+    List<Long> layers() {
+        return byLayer.keySet().stream().sorted().toList();
     }
 
     boolean has(long layer) {

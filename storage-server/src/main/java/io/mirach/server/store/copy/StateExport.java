@@ -19,6 +19,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
+import java.util.List;
 import java.util.function.Consumer;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ReadOptions;
@@ -114,6 +115,17 @@ public final class StateExport implements AutoCloseable {
             int maxBytes,
             ByteBufAllocator allocator,
             Consumer<DamagedBlockException> damaged) {
+        return read(from, ChunkKeys.endOfRecords(), since, maxBytes, allocator, damaged);
+    }
+
+    /** The same, but the stream ends before the record {@code until}. */
+    StatePage read(
+            byte[] from,
+            byte[] until,
+            long since,
+            int maxBytes,
+            ByteBufAllocator allocator,
+            Consumer<DamagedBlockException> damaged) {
         ByteBuf entries = allocator.directBuffer(maxBytes);
         try {
             byte[] next =
@@ -123,7 +135,7 @@ public final class StateExport implements AutoCloseable {
                                         new PageReader(
                                                 db, handle, options, since, entries, maxBytes,
                                                 damaged)) {
-                                    return reader.readFrom(from);
+                                    return reader.readFrom(from, until);
                                 }
                             });
             return new StatePage(next, entries);
@@ -133,7 +145,11 @@ public final class StateExport implements AutoCloseable {
         }
     }
 
-    private synchronized <T> T reading(ColumnFamily.SnapshotCall<T> work) {
+    List<Long> layers() {
+        return sizes.layers();
+    }
+
+    synchronized <T> T reading(ColumnFamily.SnapshotCall<T> work) {
         if (closed) {
             throw new StoreException("an export of " + family.name() + " is read after its close");
         }
@@ -152,7 +168,7 @@ public final class StateExport implements AutoCloseable {
                 });
     }
 
-    private ExtentRecord extent(RocksIterator atRecord) {
+    ExtentRecord extent(RocksIterator atRecord) {
         long layer = ChunkKeys.fields(atRecord.key()).getLong();
         return ExtentRecord.decode(
                 Unpooled.wrappedBuffer(atRecord.value()), sizes.blocksPerExtent(layer));
@@ -194,7 +210,7 @@ public final class StateExport implements AutoCloseable {
         }
 
         /** Returns what comes next; empty at the end. */
-        byte[] readFrom(byte[] from) throws RocksDBException {
+        byte[] readFrom(byte[] from, byte[] until) throws RocksDBException {
             boolean isBlock = ChunkKeys.isBlock(from);
             if (isBlock) {
                 byte[] rest = restOfExtent(ChunkKeys.layerOf(from), ChunkKeys.blockOf(from));
@@ -204,7 +220,7 @@ public final class StateExport implements AutoCloseable {
             } else {
                 records.seek(from.length == 0 ? ChunkKeys.first(ChunkKeys.VOLUME) : from);
             }
-            for (; isRecord(); records.next()) {
+            for (; isRecord() && ChunkKeys.compare(records.key(), until) < 0; records.next()) {
                 byte[] key = records.key();
                 byte[] value = records.value();
                 boolean isExtent = ChunkKeys.isRecord(key, ChunkKeys.EXTENT);

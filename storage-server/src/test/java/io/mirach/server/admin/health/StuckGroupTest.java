@@ -34,6 +34,8 @@ import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.cluster.NodeHeartbeat;
 import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.cluster.StoredBytesSurvey;
+import io.mirach.server.maintenance.Comparisons;
+import io.mirach.server.maintenance.ProofLedger;
 import io.mirach.server.maintenance.Scrubs;
 import io.mirach.server.maintenance.Verification;
 import io.mirach.server.metadata.DirectMetaLog;
@@ -94,6 +96,8 @@ class StuckGroupTest {
                         new GroupOrders(routing),
                         thread);
         ClusterClock clock = AgreedClocks.following(Clock.systemUTC());
+        Comparisons comparisons =
+                new Comparisons(verification, new ProofLedger(meta), clock::millis);
         ClusterAdmin cluster =
                 new ClusterAdmin(
                         new ClusterAdmin.Parts(
@@ -110,9 +114,9 @@ class StuckGroupTest {
                                         clock),
                                 new StoredBytesSurvey(connections::request, observations),
                                 new BlockQueries(routing),
-                                verification,
+                                comparisons,
                                 new Scrubs(
-                                        verification::scrub,
+                                        comparisons::scrub,
                                         observations,
                                         meta::propose,
                                         Duration.ZERO,

@@ -1,0 +1,180 @@
+package io.mirach.server.maintenance;
+
+import io.mirach.protocol.cluster.DigestPiece;
+import io.mirach.server.chunk.DamageListener;
+import io.mirach.server.chunk.DigestOrder;
+import io.mirach.server.cluster.ReplicaDigest;
+import io.mirach.server.store.copy.StateDigest;
+import io.mirach.server.store.copy.StateExport;
+import io.mirach.server.store.copy.StatePiece;
+import io.mirach.server.store.failure.DamagedBlockException;
+import io.mirach.server.store.failure.StoreException;
+import io.netty.buffer.ByteBufAllocator;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.UUID;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Hashes one replica as of one order, a page at a time. One thread takes the steps; any may ask, or
+ * give it up.
+ */
+final class DigestJob {
+    private static final Logger LOG = LoggerFactory.getLogger(DigestJob.class);
+    private static final int PAGE_BYTES = 1 << 20;
+
+    final UUID group;
+    final DigestOrder order;
+    final BooleanSupplier isSpaceLow;
+    private final StateExport state;
+    private final DamageListener damageListener;
+    // Guarded by this. The state is closed once the job has ended and no step reads it.
+    private ReplicaDigest answer;
+    private boolean reads;
+    // Confined to the thread that takes the steps.
+    private final StateDigest digest = new StateDigest();
+    private Optional<StatePiece> piece = Optional.empty();
+    long dueNanos = System.nanoTime();
+    private long totalBlocks;
+    private long damagedBlocks;
+    private String firstDamage = "";
+
+    DigestJob(
+            UUID group,
+            DigestOrder order,
+            StateExport state,
+            BooleanSupplier isSpaceLow,
+            DamageListener damageListener) {
+        this.group = group;
+        this.order = order;
+        this.state = state;
+        this.isSpaceLow = isSpaceLow;
+        this.damageListener = damageListener;
+        this.answer =
+                new ReplicaDigest(
+                        ReplicaDigest.State.RUNNING, state.position().index(), "", 0, 0, 0, "");
+    }
+
+    synchronized ReplicaDigest answer() {
+        return answer;
+    }
+
+    synchronized boolean isRunning() {
+        return answer.state() == ReplicaDigest.State.RUNNING;
+    }
+
+    /** The lowest goes first: what a vote waits for, other certifications, the rest. */
+    int rank() {
+        return order.piece().equals(Optional.of(DigestPiece.RECORDS)) ? 0 : order.urgent() ? 1 : 2;
+    }
+
+    /** Does not wait for a step. */
+    synchronized void giveUp(String because) {
+        if (isRunning()) {
+            answer =
+                    new ReplicaDigest(
+                            ReplicaDigest.State.FAILED,
+                            answer.index(),
+                            "",
+                            answer.doneBlocks(),
+                            answer.totalBlocks(),
+                            answer.bytes(),
+                            because);
+            if (!reads) {
+                state.close();
+            }
+        }
+    }
+
+    /** Hashes a page, or ends the job. Blocks on the disk; returns the bytes that it read. */
+    long step(ByteBufAllocator allocator) {
+        synchronized (this) {
+            if (!isRunning()) {
+                return 0;
+            }
+            reads = true;
+        }
+        long before = digest.bytes();
+        try {
+            hash(allocator);
+        } catch (StoreException e) {
+            if (e.isCorruption()) {
+                damageListener.recordsDamaged(group, e.getMessage());
+                tell(
+                        ReplicaDigest.State.DAMAGED,
+                        "",
+                        String.valueOf(e.getMessage()),
+                        OptionalLong.empty());
+            }
+            // Closed, or replaced by an imported state; or its disk fails.
+            giveUp(String.valueOf(e.getMessage()));
+        } catch (RuntimeException e) {
+            LOG.error("group {} could not be hashed", group, e);
+            giveUp(String.valueOf(e));
+        }
+        boolean ended;
+        synchronized (this) {
+            reads = false;
+            ended = !isRunning();
+        }
+        if (ended) {
+            state.close();
+        }
+        return digest.bytes() - before;
+    }
+
+    private void hash(ByteBufAllocator allocator) {
+        if (piece.isEmpty()) {
+            if (order.piece().map(DigestPiece::fromExtent).orElse(0L) == 0) {
+                totalBlocks = state.countBlocks(-1);
+            }
+            piece =
+                    Optional.of(
+                            order.piece()
+                                    .map(named -> StatePiece.of(state, named))
+                                    .orElseGet(() -> StatePiece.whole(state)));
+        }
+        StatePiece pages = piece.get();
+        if (pages.hasMore()) {
+            pages.hashPage(digest, PAGE_BYTES, allocator, this::damaged);
+            tell(ReplicaDigest.State.RUNNING, "", "", OptionalLong.empty());
+            return;
+        }
+        OptionalLong next =
+                order.piece().isPresent()
+                        ? OptionalLong.of(pages.nextExtent())
+                        : OptionalLong.empty();
+        if (damagedBlocks == 0) {
+            tell(ReplicaDigest.State.DONE, digest.end(), "", next);
+        } else {
+            String count = damagedBlocks == 1 ? "" : damagedBlocks + " blocks, the first of them: ";
+            tell(ReplicaDigest.State.DAMAGED, "", count + firstDamage, next);
+        }
+    }
+
+    private void damaged(DamagedBlockException found) {
+        damageListener.damaged(group, found.layer(), found.block(), found.getMessage());
+        if (damagedBlocks++ == 0) {
+            firstDamage = found.getMessage();
+        }
+    }
+
+    /** Only the first end counts. */
+    private synchronized void tell(
+            ReplicaDigest.State reached, String sha256, String detail, OptionalLong nextExtent) {
+        if (isRunning()) {
+            answer =
+                    new ReplicaDigest(
+                            reached,
+                            answer.index(),
+                            sha256,
+                            digest.blocks(),
+                            totalBlocks,
+                            digest.bytes(),
+                            detail,
+                            nextExtent);
+        }
+    }
+}
