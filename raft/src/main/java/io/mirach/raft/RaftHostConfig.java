@@ -21,6 +21,7 @@ import java.util.UUID;
  * @param checkpointBytes bytes applied in a group before a checkpoint is asked for
  * @param logRetentionBytes log kept per group for followers that lag
  * @param connections sets up those with peers
+ * @param memory shared with the other hosts of the node
  */
 public record RaftHostConfig(
         UUID peerId,
@@ -35,11 +36,44 @@ public record RaftHostConfig(
         long maxQueuedBytes,
         long checkpointBytes,
         long logRetentionBytes,
-        PeerConnections connections) {
+        PeerConnections connections,
+        RaftMemory memory) {
     public RaftHostConfig {
         Objects.requireNonNull(peerId, "peerId");
         Objects.requireNonNull(storageDir, "storageDir");
         Objects.requireNonNull(address, "address");
+    }
+
+    /** With the memory of this process. */
+    public RaftHostConfig(
+            UUID peerId,
+            Path storageDir,
+            String address,
+            Duration electionTimeoutMin,
+            Duration electionTimeoutMax,
+            Duration readLease,
+            Duration readLeaseInterval,
+            int maxEntryBytes,
+            int maxEntriesInFlight,
+            long maxQueuedBytes,
+            long checkpointBytes,
+            long logRetentionBytes,
+            PeerConnections connections) {
+        this(
+                peerId,
+                storageDir,
+                address,
+                electionTimeoutMin,
+                electionTimeoutMax,
+                readLease,
+                readLeaseInterval,
+                maxEntryBytes,
+                maxEntriesInFlight,
+                maxQueuedBytes,
+                checkpointBytes,
+                logRetentionBytes,
+                connections,
+                RaftMemory.OF_PROCESS);
     }
 
     /** The measured defaults. */

@@ -51,8 +51,8 @@ public interface ReplicatedLog<R> {
 
     /**
      * Keeps in this replica's log what is behind {@code index}, for a replica that is being brought
-     * up to there, until the pin is closed or the log is larger than {@code maxLogBytes}. What is
-     * purged already, or just now, is not brought back.
+     * up to there, until the pin is closed or the log is larger than {@code maxLogBytes}, or has
+     * more entries than memory allows. What is purged already, or just now, is not brought back.
      */
     LogPin pin(long index, LongSupplier maxLogBytes);
 

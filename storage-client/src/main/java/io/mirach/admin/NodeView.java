@@ -21,6 +21,7 @@ import java.util.function.Supplier;
  * @param httpAddress {@code host:port}
  * @param startedAtMs when its process began; milliseconds since 1970
  * @param level the highest that it can work at; empty for 0
+ * @param maxReplicas of placement groups, that its memory holds; empty below level 4
  */
 public record NodeView(
         String name,
@@ -34,7 +35,8 @@ public record NodeView(
         Map<String, String> labels,
         List<DataDirView> dataDirs,
         long startedAtMs,
-        OptionalInt level) {
+        OptionalInt level,
+        OptionalInt maxReplicas) {
     public NodeView {
         Objects.requireNonNull(name, "name");
         Objects.requireNonNull(version, "version");
@@ -45,6 +47,36 @@ public record NodeView(
         rack = Objects.requireNonNullElse(rack, "");
         labels = labels == null ? Map.of() : Map.copyOf(labels);
         dataDirs = List.copyOf(dataDirs);
+    }
+
+    /** Without a limit of replicas. */
+    public NodeView(
+            String name,
+            String version,
+            boolean initialised,
+            Optional<UUID> clusterId,
+            String nativeAddress,
+            String httpAddress,
+            String zone,
+            String rack,
+            Map<String, String> labels,
+            List<DataDirView> dataDirs,
+            long startedAtMs,
+            OptionalInt level) {
+        this(
+                name,
+                version,
+                initialised,
+                clusterId,
+                nativeAddress,
+                httpAddress,
+                zone,
+                rack,
+                labels,
+                dataDirs,
+                startedAtMs,
+                level,
+                OptionalInt.empty());
     }
 
     /** Of this release. */
@@ -73,6 +105,23 @@ public record NodeView(
                 dataDirs,
                 startedAtMs,
                 ClusterLevel.TOLD);
+    }
+
+    public NodeView withMaxReplicas(int most) {
+        return new NodeView(
+                name,
+                version,
+                initialised,
+                clusterId,
+                nativeAddress,
+                httpAddress,
+                zone,
+                rack,
+                labels,
+                dataDirs,
+                startedAtMs,
+                level,
+                OptionalInt.of(most));
     }
 
     /**

@@ -31,6 +31,7 @@ class LauncherTest {
                     "dirname",
                     "readlink",
                     "sed",
+                    "awk",
                     "head",
                     "tail",
                     "find",
@@ -243,6 +244,37 @@ class LauncherTest {
         assertThat(run("gateway", "start").output()).contains("conf/logback.xml>");
         environment.put("JAVA_HOME", jdk("25.0.1", true).toString());
         assertThat(run("node", "start").output()).contains("<--enable-native-access=ALL-UNNAMED>");
+    }
+
+    private String startNode(String config, int memoryMib) throws Exception {
+        // The launcher sorts the limits of machine and container.
+        Files.writeString(path.resolve("sort"), "#!/bin/sh\necho " + memoryMib)
+                .toFile()
+                .setExecutable(true);
+        return run(
+                        "node",
+                        "start",
+                        "--config=" + Files.writeString(temp.resolve("a node.yaml"), config))
+                .output();
+    }
+
+    @Test
+    void memoryOfANodeFollowsItsDataDirs() throws Exception {
+        for (String three :
+                List.of(
+                        "# data-dirs: [/a]\ndata-dirs: [/a, '/b,]', \"/c #\"] # or /d, /e\nendpoints: [x, y]\n",
+                        "data-dirs:\r\n  - /a\r\n\r\n#  - /x\r\n  - /b,c\r\n  - /d\r\nendpoints:\r\n  - x\r\n",
+                        "data-dirs:\n  [/a,\n  /b,\n  /c,\n  ]\n",
+                        "{\"name\": \"n\", \"data-dirs\":[\"/a\",\"/b\",\"/c\"], \"endpoints\": [\"x\"]}")) {
+            assertThat(startNode(three, 8192))
+                    .as(three)
+                    .contains("<-Xms704m>", "<-Xmx704m>", "<-XX:MaxDirectMemorySize=352m>");
+        }
+        assertThat(startNode("data-dirs: [/a]", 8192)).contains("<-Xmx512m>", "MemorySize=256m>");
+        String twelve = "data-dirs:\n" + "- /a\n".repeat(12);
+        assertThat(startNode(twelve, 4096)).contains("<-Xmx1024m>");
+        environment.put("MIRACH_JAVA_OPTS", "-Xmx1g");
+        assertThat(startNode(twelve, 8192)).contains("<-Xms512m>", "MemorySize=784m>");
     }
 
     @Test

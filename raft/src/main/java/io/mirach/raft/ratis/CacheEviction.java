@@ -1,14 +1,15 @@
 package io.mirach.raft.ratis;
 
 import java.lang.reflect.Field;
+import java.util.Objects;
 import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.server.raftlog.segmented.LogSegment;
 import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLog;
 import org.apache.ratis.util.AwaitToRun;
 
 /**
- * Ratis's thread that drops log segments from memory. The log's close (as of Ratis 3.3.0) holds the
- * log's lock while it waits for this thread, which may be waiting for that lock: such a close never
- * ends. So the thread is ended first. By reflection, since it is open to nobody.
+ * Ratis's thread that drops the segments of one log from memory. With our {@link LogSegment} it has
+ * nothing to do, so it is ended. By reflection, since it is open to nobody.
  */
 final class CacheEviction {
     private static final Field THREAD = field();
@@ -25,7 +26,17 @@ final class CacheEviction {
         }
     }
 
-    /** Ends it and waits for its end. To be called right before the log is closed. Idempotent. */
+    /** With Ratis's own segments and without this thread, logs would fill the heap. */
+    static void requireOwnSegments() {
+        if (!Objects.equals(
+                LogSegment.class.getProtectionDomain().getCodeSource(),
+                CacheEviction.class.getProtectionDomain().getCodeSource())) {
+            throw new IllegalStateException(
+                    "mirach-raft must stand before Ratis on the class path");
+        }
+    }
+
+    /** Ends it and waits for its end. Idempotent. */
     static void end(RaftLog log) {
         try {
             ((AwaitToRun) THREAD.get(log)).close();

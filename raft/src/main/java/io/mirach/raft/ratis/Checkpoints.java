@@ -2,6 +2,7 @@ package io.mirach.raft.ratis;
 
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.RaftHostConfig;
+import io.mirach.raft.RaftMemory;
 import io.mirach.raft.ReplicatedLog.LogPin;
 import io.mirach.raft.ratis.disk.RecycledSegments;
 import java.io.IOException;
@@ -19,20 +20,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks one group's state machine for checkpoints when enough bytes were applied, beside the
- * applying thread, and purges the log behind them. Holds applying back while they lag far behind.
- * Thread-safe.
+ * Asks one group's state machine for checkpoints when enough bytes or entries were applied, beside
+ * the applying thread, and purges the log behind them. Holds applying back while they lag far
+ * behind. Thread-safe.
  */
 final class Checkpoints {
     private static final Logger LOG = LoggerFactory.getLogger(Checkpoints.class);
-    // So many times the bytes that ask for a checkpoint may be applied while none ends.
+    // So many times what asks for a checkpoint may be applied while none ends.
     private static final int MAX_LAG = 4;
+    // A pin holds so many times the entries that are kept anyway.
+    private static final int MAX_PINNED = 4;
 
     private final EntryStateMachine<?> stateMachine;
     private final ReplicaView view;
     private final Executor executor;
     private final long checkpointBytes;
     private final long retentionBytes;
+    private final RaftMemory memory;
     private final BiConsumer<String, Throwable> failed;
     private final Set<Pin> pins = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
@@ -45,6 +49,9 @@ final class Checkpoints {
      * until it is known.
      */
     private volatile long leftoverBytes = -1;
+
+    // The entries behind it count towards the next checkpoint, leftovers included.
+    private volatile long countedFrom;
 
     /** A part of the log that somebody still needs. */
     private final class Pin implements LogPin {
@@ -76,15 +83,18 @@ final class Checkpoints {
         this.executor = executor;
         this.checkpointBytes = config.checkpointBytes();
         this.retentionBytes = config.logRetentionBytes();
+        this.memory = config.memory();
         this.failed = failed;
     }
 
     /** An entry was applied. Called by one thread. */
-    void applied() {
+    void applied(long index) {
         if (leftoverBytes < 0) {
             leftoverBytes = Math.max(0, view.logBytes() - retentionBytes);
+            countedFrom =
+                    Math.min(index, view.log().getStartIndex() + memory.keptEntriesPerReplica());
         }
-        if (stateMachine.bytesSinceCheckpoint() + leftoverBytes >= checkpointBytes
+        if (isDue(stateMachine.bytesSinceCheckpoint() + leftoverBytes, index - countedFrom)
                 && pending.isDone()) {
             pending = new CompletableFuture<>();
             try {
@@ -95,12 +105,20 @@ final class Checkpoints {
         }
     }
 
+    private boolean isDue(long bytes, long entries) {
+        return bytes >= checkpointBytes || entries >= memory.keptEntriesPerReplica();
+    }
+
     /**
      * Blocks the applying thread until a checkpoint ends, if much waits for it. A stalled store may
      * still apply in memory, and the log would grow until the disk is full.
      */
     void awaitIfOverdue() {
-        if (!closed && stateMachine.bytesSinceCheckpoint() / MAX_LAG >= checkpointBytes) {
+        if (!closed
+                && !pending.isDone()
+                && isDue(
+                        stateMachine.bytesSinceCheckpoint() / MAX_LAG,
+                        (stateMachine.applied().index() - countedFrom) / MAX_LAG)) {
             pending.join();
         }
     }
@@ -115,6 +133,7 @@ final class Checkpoints {
             return;
         }
         try {
+            countedFrom = stateMachine.applied().index();
             LogPosition durable = stateMachine.checkpoint();
             purge(durable.index());
             leftoverBytes = 0;
@@ -136,10 +155,14 @@ final class Checkpoints {
 
     private void purge(long durableIndex) throws IOException {
         List<LogRetention.Segment> segments = view.logSegments();
-        long purgeIndex = LogRetention.purgeIndex(segments, durableIndex, retentionBytes);
+        long keptEntries = memory.keptEntriesPerReplica();
+        long purgeIndex =
+                LogRetention.purgeIndex(
+                        segments, durableIndex, retentionBytes, durableIndex - keptEntries);
         long logBytes = segments.stream().mapToLong(LogRetention.Segment::bytes).sum();
         for (Pin pin : pins) {
-            if (logBytes > Math.max(retentionBytes, pin.maxLogBytes.getAsLong())) {
+            if (logBytes > Math.max(retentionBytes, pin.maxLogBytes.getAsLong())
+                    || durableIndex - pin.index > MAX_PINNED * keptEntries) {
                 pins.remove(pin);
             } else {
                 purgeIndex = Math.min(purgeIndex, pin.index);

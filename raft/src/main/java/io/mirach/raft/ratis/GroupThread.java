@@ -1,21 +1,26 @@
 package io.mirach.raft.ratis;
 
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /** The thread on which a group proposes, and calls what may block. Thread-safe. */
 final class GroupThread implements Proposer.Worker, AutoCloseable {
-    private final ScheduledExecutorService executor;
+    private static final long IDLE_SECONDS = 5;
+
+    private final ScheduledThreadPoolExecutor executor;
 
     GroupThread(String name) {
         this.executor =
-                Executors.newSingleThreadScheduledExecutor(
+                new ScheduledThreadPoolExecutor(
+                        1,
                         task -> {
                             Thread thread = new Thread(task, name);
                             thread.setDaemon(true);
                             return thread;
                         });
+        // A follower hardly ever needs it.
+        executor.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
+        executor.allowCoreThreadTimeOut(true);
     }
 
     @Override

@@ -68,9 +68,11 @@ final class LogRetention {
      *
      * @param durableIndex replay begins behind it, so nothing later may go
      * @param retentionBytes what is kept, newest first
+     * @param firstWanted a segment that ends before this entry goes even if its bytes fit
      * @return -1 if all must stay
      */
-    static long purgeIndex(List<Segment> segments, long durableIndex, long retentionBytes) {
+    static long purgeIndex(
+            List<Segment> segments, long durableIndex, long retentionBytes, long firstWanted) {
         long kept = 0;
         boolean newestClosed = true;
         for (int i = segments.size() - 1; i >= 0; i--) {
@@ -81,7 +83,7 @@ final class LogRetention {
             }
             // The newest closed segment stays whatever its size: the open one may be empty, and a
             // log without any entry could not be told from a lost one.
-            if (kept > retentionBytes && !newestClosed) {
+            if ((kept > retentionBytes || segment.endIndex < firstWanted) && !newestClosed) {
                 return newestDurableEnd(segments.subList(0, i + 1), durableIndex);
             }
             newestClosed = false;

@@ -1,5 +1,6 @@
 package io.mirach.raft.ratis;
 
+import io.mirach.raft.Budget;
 import io.mirach.raft.CommandTimes;
 import io.mirach.raft.OutcomeUnknownException;
 import io.mirach.raft.RefusedException;
@@ -47,13 +48,15 @@ final class Proposer<R> {
      * @param maxEntriesInFlight submitted and not yet completed
      * @param worthwhileBytes what has to be waiting for a further entry, for each that is in flight
      * @param maxQueuedBytes commands waiting
+     * @param budget of the node, for commands that wait or are in flight
      */
     record Limits(
             int maxEntryBytes,
             int maxCommandBytes,
             int maxEntriesInFlight,
             long worthwhileBytes,
-            long maxQueuedBytes) {}
+            long maxQueuedBytes,
+            Budget budget) {}
 
     /** What becomes of a command that arrives now. */
     private enum Gate {
@@ -84,6 +87,7 @@ final class Proposer<R> {
     private final Set<EntryBatch<R>> inFlight = new HashSet<>();
     private final Linger linger = new Linger();
     private final Brake brake = new Brake();
+    private final Budget.Account account;
     private long queuedBytes;
     private long election;
     private Gate gate = Gate.NOT_LEADER;
@@ -98,6 +102,7 @@ final class Proposer<R> {
             Supplier<Optional<UUID>> leaderHint,
             CommandTimes times) {
         this.limits = limits;
+        this.account = limits.budget().open();
         this.worker = worker;
         this.log = log;
         this.leaderHint = leaderHint;
@@ -126,6 +131,7 @@ final class Proposer<R> {
             if (refused == null) {
                 queue.add(new Waiting<>(command, bytes, nowNanos, reply));
                 queuedBytes += bytes + QUEUE_OVERHEAD_BYTES;
+                account.add(bytes + QUEUE_OVERHEAD_BYTES);
                 kick = startDraining();
                 isAlone = inFlight.isEmpty();
             }
@@ -147,6 +153,7 @@ final class Proposer<R> {
             case CLOSED -> Reason.NO_SUCH_GROUP;
             case HOLD, OPEN ->
                     queuedBytes + bytes + QUEUE_OVERHEAD_BYTES > limits.maxQueuedBytes()
+                                    || account.isOverdrawn()
                             ? Reason.BACK_PRESSURED
                             : null;
         };
@@ -204,6 +211,7 @@ final class Proposer<R> {
         synchronized (lock) {
             gate = Gate.CLOSED;
             refused = takeQueue();
+            account.close();
         }
         refuse(refused, Reason.NO_SUCH_GROUP);
     }
@@ -226,6 +234,7 @@ final class Proposer<R> {
     private List<Waiting<R>> takeQueue() {
         List<Waiting<R>> taken = new ArrayList<>(queue);
         queue.clear();
+        account.add(-queuedBytes);
         queuedBytes = 0;
         return taken;
     }
@@ -364,11 +373,13 @@ final class Proposer<R> {
         List<CompletableFuture<R>> replies = new ArrayList<>(taken.size());
         List<ByteBuf> commands = new ArrayList<>(taken.size());
         int bytes = EntryFormat.HEADER_BYTES;
+        long drawnBytes = 0;
         long formedNanos = worker.nanoTime();
         for (Waiting<R> each : taken) {
             times.queued(formedNanos - each.sinceNanos);
             replies.add(each.reply);
             commands.add(each.command);
+            drawnBytes += each.bytes + QUEUE_OVERHEAD_BYTES;
             bytes += EntryFormat.encodedBytes(each.bytes);
         }
         byte[] entry;
@@ -378,6 +389,9 @@ final class Proposer<R> {
             entry = new byte[bytes];
             EntryFormat.encode(commands, entry);
         } catch (Throwable t) {
+            synchronized (lock) {
+                account.add(-drawnBytes);
+            }
             RuntimeException failure =
                     new OutcomeUnknownException("the commands could not be copied", t);
             replies.forEach(reply -> reply.completeExceptionally(failure));
@@ -388,6 +402,7 @@ final class Proposer<R> {
         Completion completion = new Completion();
         EntryBatch<R> batch = new EntryBatch<>(entry, takenIn, formedNanos, replies, completion);
         completion.batch = batch;
+        completion.drawnBytes = drawnBytes;
         synchronized (lock) {
             inFlight.add(batch);
         }
@@ -397,12 +412,14 @@ final class Proposer<R> {
     /** Frees a batch's place and lets the next one go. */
     private final class Completion implements Runnable {
         private EntryBatch<R> batch;
+        private long drawnBytes;
 
         @Override
         public void run() {
             boolean kick;
             synchronized (lock) {
                 inFlight.remove(batch);
+                account.add(-drawnBytes);
                 if (inFlight.isEmpty()) {
                     long nowNanos = worker.nanoTime();
                     linger.begin(

@@ -13,6 +13,7 @@ import io.mirach.raft.ReplicatedStateMachine;
 import io.mirach.raft.RoleChange;
 import io.mirach.raft.StateDamagedException;
 import io.mirach.raft.ratis.disk.AppliedMark;
+import io.mirach.raft.ratis.disk.EntryCache;
 import io.mirach.raft.ratis.disk.Rebirth;
 import io.mirach.raft.ratis.peer.PeerAppender;
 import io.mirach.raft.ratis.peer.PeerTransportFactory;
@@ -34,6 +35,7 @@ import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.exceptions.NotLeaderException;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.impl.CachingReplica;
 import org.apache.ratis.server.impl.JointMembers;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
@@ -80,6 +82,7 @@ final class RatisGroup<R>
     private final CommittedMembers members;
     private final LogHistory history;
     private final Dissent dissent;
+    private final EntryCache entries;
     private volatile RatisCalls calls;
     private volatile RaftServer.Division division;
     private volatile boolean served;
@@ -104,6 +107,7 @@ final class RatisGroup<R>
         this.members = new CommittedMembers(groupId, config.storageDir());
         this.history = new LogHistory(view, stateMachine::applied, members);
         this.dissent = new Dissent(config.electionTimeoutMax().multipliedBy(2));
+        this.entries = new EntryCache(config.memory().entries());
         this.checkpoints =
                 new Checkpoints(stateMachine, view, config, host.checkpoints(), this::failed);
         this.proposer =
@@ -113,7 +117,8 @@ final class RatisGroup<R>
                                 config.maxEntryBytes() + COMMAND_SLACK_BYTES,
                                 config.maxEntriesInFlight(),
                                 Math.min(WORTHWHILE_BYTES, config.maxEntryBytes()),
-                                config.maxQueuedBytes()),
+                                config.maxQueuedBytes(),
+                                config.memory().proposals()),
                         executor,
                         this,
                         this::leaderHint,
@@ -301,6 +306,7 @@ final class RatisGroup<R>
         timer.watch(division.getMemberId());
         PeerTransportFactory.prepare(division);
         view.attach(division);
+        entries.attach(storage, new CachingReplica(division));
         Optional<RaftGroupMembers> initial = host.initialMembers(groupId);
         Path current = storage.getStorageDir().getCurrentDir().toPath();
         if (initial.isPresent()) {
@@ -376,7 +382,7 @@ final class RatisGroup<R>
     @Override
     public void applied(long index) {
         members.applied(index);
-        checkpoints.applied();
+        checkpoints.applied(index);
         // With one left behind, another follower may be the only witness of this commit.
         if (userStateMachine.isReadAtFollowers() || view.leavesOneBehind()) {
             view.tellCommit(index);
@@ -444,6 +450,7 @@ final class RatisGroup<R>
     /** Ratis has started this replica. */
     void beginServing() {
         JointMembers.start(division);
+        CacheEviction.end(view.log());
         served = true;
     }
 
@@ -467,6 +474,10 @@ final class RatisGroup<R>
 
     ReplicaView view() {
         return view;
+    }
+
+    EntryCache entries() {
+        return entries;
     }
 
     LogHistory history() {
@@ -495,9 +506,7 @@ final class RatisGroup<R>
         checkpoints.close();
         proposer.close();
         host.leases().remove(groupId);
-        if (view.alive()) {
-            CacheEviction.end(view.log());
-        }
+        entries.close();
     }
 
     /** Ratis is done with this replica, or will be soon. */

@@ -27,8 +27,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
+import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.statemachine.StateMachine;
 import org.apache.ratis.util.ExitUtils;
 import org.apache.ratis.util.JavaUtils;
 import org.apache.ratis.util.LifeCycle;
@@ -152,15 +154,23 @@ public final class RatisHost implements RaftHost {
     }
 
     private void startServer() throws IOException {
+        CacheEviction.requireOwnSegments();
+        config.memory().hostOpened(config.peerId());
+        RaftProperties properties = RatisSettings.of(config);
         groups.checkReplicas(new Peer(config.peerId(), config.address()));
         server =
                 RaftServer.newBuilder()
                         .setServerId(PeerIds.raftPeerId(config.peerId()))
-                        .setProperties(RatisSettings.of(config))
+                        .setProperties(properties)
                         .setParameters(
                                 PeerTransportFactory.parameters(
                                         RatisSettings.peers(config, guard, histories)))
-                        .setStateMachineRegistry(groups::open)
+                        .setStateMachineRegistry(
+                                id -> {
+                                    StateMachine opened = groups.open(id);
+                                    RatisSettings.writeBuffer(properties, config);
+                                    return opened;
+                                })
                         .setOption(RaftStorage.StartupOption.RECOVER)
                         .build();
         server.start();
@@ -328,6 +338,7 @@ public final class RatisHost implements RaftHost {
             if (tellsOfMixed && group.stateMachine().isMixed()) {
                 backfillListener.replicaNeedsBackfill(group.groupId(), LogPosition.NONE);
             }
+            group.entries().tend();
             if (group.stoppedByItself()) {
                 failed(
                         "Group " + group.groupId() + " stopped by itself",
@@ -351,6 +362,7 @@ public final class RatisHost implements RaftHost {
             return;
         }
         groups.beginClose();
+        config.memory().hostClosed(config.peerId());
         management.shutdown();
         histories.close();
         if (server != null) {

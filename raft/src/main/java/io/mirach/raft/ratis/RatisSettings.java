@@ -19,6 +19,10 @@ import org.apache.ratis.util.TimeDuration;
 
 /** Everything that Ratis is told, in one place, with reasons. */
 final class RatisSettings {
+    // So many logs of a node write several large entries by one call. More keep a disk busy
+    // without.
+    private static final int LARGE_BUFFERS = 8;
+
     private RatisSettings() {}
 
     static RaftProperties of(RaftHostConfig config) {
@@ -66,14 +70,9 @@ final class RatisSettings {
         RaftServerConfigKeys.Log.setSegmentSizeMax(
                 properties, SizeInBytes.valueOf(RecycledSegments.SEGMENT_BYTES));
         RaftServerConfigKeys.Log.setPreallocatedSize(properties, mib(1));
-        RaftServerConfigKeys.Log.setSegmentCacheNumMax(properties, 2);
-        RaftServerConfigKeys.Log.setSegmentCacheSizeMax(properties, mib(32));
-        // One message to a follower; it must hold the largest entry. The buffer must hold it too.
-        long message = messageBytes(config);
+        // One message to a follower; it must hold the largest entry.
         RaftServerConfigKeys.Log.Appender.setBufferByteLimit(
-                properties, SizeInBytes.valueOf(message));
-        RaftServerConfigKeys.Log.setWriteBufferSize(
-                properties, SizeInBytes.valueOf(Math.max(4 << 20, message + (64 << 10))));
+                properties, SizeInBytes.valueOf(largestEntryBytes(config)));
         // The leader's queue in Ratis; ours in front of it is far smaller.
         RaftServerConfigKeys.Write.setElementLimit(properties, 4096);
         RaftServerConfigKeys.Log.setQueueElementLimit(properties, 8192);
@@ -83,13 +82,21 @@ final class RatisSettings {
         RaftServerConfigKeys.Log.Appender.setRetryPolicy(properties, "10ms,10, 1s,1000000");
     }
 
-    private static long messageBytes(RaftHostConfig config) {
-        return Math.max(2 << 20, largestEntryBytes(config));
+    /**
+     * Sizes the direct memory that logs get which are opened from now on. It must hold an entry.
+     */
+    static void writeBuffer(RaftProperties properties, RaftHostConfig config) {
+        long least = largestEntryBytes(config) + (64 << 10);
+        boolean few = config.memory().replicas() <= LARGE_BUFFERS;
+        RaftServerConfigKeys.Log.setWriteBufferSize(
+                properties, SizeInBytes.valueOf(few ? Math.max(4 << 20, least) : least));
     }
 
     /** Entry, entry header in Ratis, and room. */
     private static long largestEntryBytes(RaftHostConfig config) {
-        return (long) config.maxEntryBytes() + RatisGroup.COMMAND_SLACK_BYTES + (64 << 10);
+        return Math.max(1L << 20, config.maxEntryBytes())
+                + RatisGroup.COMMAND_SLACK_BYTES
+                + (64 << 10);
     }
 
     private static void checkpoints(RaftProperties properties) {
@@ -106,8 +113,9 @@ final class RatisSettings {
 
     static PeerSettings peers(RaftHostConfig config, VoteGuard guard, History.Source histories) {
         HostPort address = HostPort.parse(config.address());
-        // Entries are gathered up to the limit, and one may go over it.
-        long message = 2 * messageBytes(config) + (1 << 20);
+        // Entries are gathered up to the limit, and one may go over it. Older releases gather 2
+        // MiB.
+        long message = 2 * Math.max(2 << 20, largestEntryBytes(config)) + (1 << 20);
         return new PeerSettings(
                 config.peerId(),
                 new InetSocketAddress(address.host(), address.port()),
@@ -115,7 +123,8 @@ final class RatisSettings {
                 config.electionTimeoutMax().toMillis(),
                 guard,
                 histories,
-                config.connections());
+                config.connections(),
+                config.memory());
     }
 
     private static TimeDuration time(Duration duration) {

@@ -2,6 +2,7 @@ package io.mirach.raft.ratis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mirach.raft.Budget;
 import io.mirach.raft.CommandTimes;
 import io.mirach.raft.RefusedException;
 import io.netty.buffer.Unpooled;
@@ -27,7 +28,8 @@ class LingerTest {
     private final List<Integer> entries = new ArrayList<>();
     private final Proposer<Integer> proposer =
             new Proposer<>(
-                    new Proposer.Limits(1 << 20, 1 << 20, 16, LARGE_BYTES, 1 << 20),
+                    new Proposer.Limits(
+                            1 << 20, 1 << 20, 16, LARGE_BYTES, 1 << 20, new Budget(1 << 30)),
                     time.new Clock(1),
                     this::append,
                     Optional::empty,

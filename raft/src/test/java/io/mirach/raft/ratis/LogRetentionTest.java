@@ -20,29 +20,37 @@ class LogRetentionTest {
 
     @Test
     void logThatFitsStaysWhole() {
-        assertThat(LogRetention.purgeIndex(SEGMENTS, 35, 350)).isEqualTo(-1);
-        assertThat(LogRetention.purgeIndex(List.of(), 35, 350)).isEqualTo(-1);
+        assertThat(LogRetention.purgeIndex(SEGMENTS, 35, 350, 0)).isEqualTo(-1);
+        assertThat(LogRetention.purgeIndex(List.of(), 35, 350, 0)).isEqualTo(-1);
     }
 
     @Test
     void newestSegmentsThatFitAreKept() {
-        assertThat(LogRetention.purgeIndex(SEGMENTS, 35, 349)).isEqualTo(9);
-        assertThat(LogRetention.purgeIndex(SEGMENTS, 35, 250)).isEqualTo(9);
-        assertThat(LogRetention.purgeIndex(SEGMENTS, 35, 249)).isEqualTo(19);
+        assertThat(LogRetention.purgeIndex(SEGMENTS, 35, 349, 0)).isEqualTo(9);
+        assertThat(LogRetention.purgeIndex(SEGMENTS, 35, 250, 0)).isEqualTo(9);
+        assertThat(LogRetention.purgeIndex(SEGMENTS, 35, 249, 0)).isEqualTo(19);
+    }
+
+    @Test
+    void tooManyEntriesGoThoughTheirBytesFit() {
+        assertThat(LogRetention.purgeIndex(SEGMENTS, 35, 350, 9)).isEqualTo(-1);
+        assertThat(LogRetention.purgeIndex(SEGMENTS, 35, 350, 10)).isEqualTo(9);
+        assertThat(LogRetention.purgeIndex(SEGMENTS, 35, 350, 35)).isEqualTo(19);
+        assertThat(LogRetention.purgeIndex(SEGMENTS, 18, 350, 35)).isEqualTo(9);
     }
 
     @Test
     void whatIsNotDurableIsKept() {
-        assertThat(LogRetention.purgeIndex(SEGMENTS, 19, 0)).isEqualTo(19);
-        assertThat(LogRetention.purgeIndex(SEGMENTS, 18, 0)).isEqualTo(9);
-        assertThat(LogRetention.purgeIndex(SEGMENTS, 5, 0)).isEqualTo(-1);
-        assertThat(LogRetention.purgeIndex(SEGMENTS, -1, 0)).isEqualTo(-1);
+        assertThat(LogRetention.purgeIndex(SEGMENTS, 19, 0, 0)).isEqualTo(19);
+        assertThat(LogRetention.purgeIndex(SEGMENTS, 18, 0, 0)).isEqualTo(9);
+        assertThat(LogRetention.purgeIndex(SEGMENTS, 5, 0, 0)).isEqualTo(-1);
+        assertThat(LogRetention.purgeIndex(SEGMENTS, -1, 0, 0)).isEqualTo(-1);
     }
 
     @Test
     void openAndNewestClosedSegmentAlwaysStay() {
-        assertThat(LogRetention.purgeIndex(SEGMENTS, 1000, 0)).isEqualTo(19);
-        assertThat(LogRetention.purgeIndex(SEGMENTS.subList(2, 4), 1000, 0)).isEqualTo(-1);
+        assertThat(LogRetention.purgeIndex(SEGMENTS, 1000, 0, 0)).isEqualTo(19);
+        assertThat(LogRetention.purgeIndex(SEGMENTS.subList(2, 4), 1000, 0, 0)).isEqualTo(-1);
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.mirach.raft.ratis;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mirach.raft.Budget;
 import io.mirach.raft.CommandTimes;
 import io.mirach.raft.OutcomeUnknownException;
 import io.mirach.raft.RefusedException;
@@ -25,12 +26,13 @@ class ProposerTest {
     private static final int WORTHWHILE = 150; // A queued command counts 64 for being queued.
     private static final UUID LEADER = UUID.randomUUID();
 
+    private final Budget budget = new Budget(4000);
     private final VirtualTime time = new VirtualTime();
     private final List<EntryBatch<Integer>> appended = new ArrayList<>();
     private final List<ByteBuf> commands = new ArrayList<>();
     private final Proposer<Integer> proposer =
             new Proposer<>(
-                    new Proposer.Limits(MAX_ENTRY, MAX_COMMAND, 3, WORTHWHILE, 1000),
+                    new Proposer.Limits(MAX_ENTRY, MAX_COMMAND, 3, WORTHWHILE, 1000, budget),
                     time.new Clock(1),
                     appended::add,
                     () -> Optional.of(LEADER),
@@ -117,6 +119,24 @@ class ProposerTest {
         apply(appended.get(2), 2);
         propose(100, true);
         assertThat(appended).hasSize(4);
+    }
+
+    @Test
+    void groupGetsOnlyItsMinimumWhileOthersHoldTheNodesBudget() {
+        open(1);
+        Budget.Account other = budget.open();
+        other.add(4000);
+        assertThat(propose(200)).isNotDone();
+        assertThat(propose(200)).isNotDone();
+        runTasks();
+        assertThat(refusal(propose(1)).reason()).isEqualTo(RefusedException.Reason.BACK_PRESSURED);
+        other.close();
+        assertThat(propose(1)).isNotDone();
+
+        proposer.notLeader(1);
+        apply(appended.get(0), 0);
+        appended.get(1).failed(new IllegalStateException(), null);
+        assertThat(budget.usedBytes()).isZero();
     }
 
     @Test

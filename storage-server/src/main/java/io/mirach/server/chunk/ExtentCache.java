@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.IntFunction;
+import java.util.function.IntSupplier;
 
 /**
  * The extent records that apply works on, as of the entry under way. A record of an extent that was
@@ -21,14 +22,14 @@ import java.util.function.IntFunction;
  * thread.
  */
 final class ExtentCache {
-    // Each takes 4 KiB with 4 MiB extents.
-    private static final int BELOW_KEPT = 256;
+    // A BelowHead takes 4 KiB with 4 MiB extents.
+    private static final int RECORDS_PER_BELOW = 16;
 
     private record ExtentKey(LayerId layer, long extent) {}
 
     private final ChunkStore store;
     private final RecordPrefetch prefetch;
-    private final int capacity;
+    private final IntSupplier capacity;
     private final Map<ExtentKey, ExtentRecord> records = new LinkedHashMap<>(16, 0.75f, true);
     private final Map<ExtentKey, BelowHead> below = new LinkedHashMap<>(16, 0.75f, true);
     private final Set<ExtentKey> changed = new LinkedHashSet<>();
@@ -36,7 +37,7 @@ final class ExtentCache {
     /**
      * @param capacity records kept between entries; each takes up to 400 bytes with 4 MiB extents
      */
-    ExtentCache(ChunkStore store, RecordPrefetch prefetch, int capacity) {
+    ExtentCache(ChunkStore store, RecordPrefetch prefetch, IntSupplier capacity) {
         this.prefetch = prefetch;
         this.store = store;
         this.capacity = capacity;
@@ -73,7 +74,7 @@ final class ExtentCache {
                             blocksPerExtent,
                             layer -> get(layer, extent, blocksPerExtent));
             below.put(key, known);
-            if (below.size() > BELOW_KEPT) {
+            while (below.size() > capacity.getAsInt() / RECORDS_PER_BELOW) {
                 below.remove(below.keySet().iterator().next());
             }
         }
@@ -136,7 +137,7 @@ final class ExtentCache {
         }
         changed.clear();
         Iterator<ExtentKey> eldest = records.keySet().iterator();
-        while (records.size() > capacity) {
+        while (records.size() > capacity.getAsInt()) {
             eldest.next();
             eldest.remove();
         }

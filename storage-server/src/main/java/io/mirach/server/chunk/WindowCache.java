@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.IntSupplier;
 
 /** The windows that apply works on, as of the entry under way. Confined to the apply thread. */
 final class WindowCache {
@@ -23,14 +24,14 @@ final class WindowCache {
     }
 
     private final ChunkStore store;
-    private final int capacity;
+    private final IntSupplier capacity;
     private final Map<WindowKey, WriteWindow> windows = new LinkedHashMap<>(16, 0.75f, true);
     private final Set<WindowKey> changed = new LinkedHashSet<>();
 
     /**
      * @param capacity windows kept between entries; each takes about 650 bytes
      */
-    WindowCache(ChunkStore store, int capacity) {
+    WindowCache(ChunkStore store, IntSupplier capacity) {
         this.store = store;
         this.capacity = capacity;
     }
@@ -60,7 +61,7 @@ final class WindowCache {
         }
         changed.clear();
         Iterator<WindowKey> eldest = windows.keySet().iterator();
-        while (windows.size() > capacity) {
+        while (windows.size() > capacity.getAsInt()) {
             eldest.next();
             eldest.remove();
         }

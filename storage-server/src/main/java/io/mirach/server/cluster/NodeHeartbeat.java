@@ -6,6 +6,7 @@ import io.mirach.server.store.space.Room;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.UUID;
 
@@ -47,15 +48,21 @@ public record NodeHeartbeat(
      * @param id random, drawn at its start
      * @param awaitsMap whether it serves nothing yet, since its map is from before its start
      * @param disks all its data dirs, whether they serve or not
+     * @param maxReplicas of placement groups, that its memory holds
      */
-    public record Run(long id, List<Outvoted> outvoted, boolean awaitsMap, List<DiskReport> disks) {
+    public record Run(
+            long id,
+            List<Outvoted> outvoted,
+            boolean awaitsMap,
+            List<DiskReport> disks,
+            OptionalInt maxReplicas) {
         public Run {
             outvoted = List.copyOf(outvoted);
             disks = List.copyOf(Objects.requireNonNullElse(disks, List.of()));
         }
 
         public Run(long id, List<Outvoted> outvoted, boolean awaitsMap) {
-            this(id, outvoted, awaitsMap, List.of());
+            this(id, outvoted, awaitsMap, List.of(), OptionalInt.empty());
         }
     }
 
@@ -80,7 +87,12 @@ public record NodeHeartbeat(
 
     public NodeHeartbeat withDisks(List<DiskReport> disks) {
         Run own = run.orElseGet(() -> new Run(0, List.of(), false));
-        return with(new Run(own.id(), own.outvoted(), own.awaitsMap(), disks));
+        return with(new Run(own.id(), own.outvoted(), own.awaitsMap(), disks, own.maxReplicas()));
+    }
+
+    /** How many replicas of placement groups the node can hold; empty if it does not tell. */
+    public OptionalInt maxReplicas() {
+        return run.map(Run::maxReplicas).orElse(OptionalInt.empty());
     }
 
     public List<Outvoted> outvoted() {

@@ -17,6 +17,7 @@ import io.mirach.server.telemetry.ClusterWatch;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -162,7 +163,13 @@ final class Heartbeats {
     private NodeHeartbeat whole() {
         NodeHeartbeat whole =
                 new NodeHeartbeat(self, usage.latest(), groups.reports(), backfills.progress())
-                        .with(new NodeHeartbeat.Run(run, groups.outvoted(), groups.awaitsMap()));
+                        .with(
+                                new NodeHeartbeat.Run(
+                                        run,
+                                        groups.outvoted(),
+                                        groups.awaitsMap(),
+                                        List.of(),
+                                        OptionalInt.of(NodeCapacity.maxReplicas())));
         watch.replicas(whole.replicas(), map.get());
         return whole;
     }

@@ -69,6 +69,7 @@ final class InitPlanner {
                                                 choice.replicas(),
                                                 choice.preferredLeader()))
                         .toList();
+        NodeCapacity.requireFit(groups, views.values());
         ReplicaSet metaReplicas =
                 new ReplicaSet(
                         1,

@@ -60,7 +60,7 @@ import java.util.Optional;
  *                                    #   under way; less is better for the others, more for this one
  *   reader-threads: 8                # per data dir
  *   queued-reads: 2048
- *   threads: 2                       # event loops
+ *   threads: 2                       # event loops; default: by cores and data dirs
  *   busy-poll: true                  # they look for work a little before they sleep
  * }</pre>
  *
@@ -137,7 +137,10 @@ public final class NodeConfigFile {
                 replicationOf(content, limits),
                 new LoopConfig(
                         Optional.ofNullable(limits.threads())
-                                .orElse(NodeConfig.DEFAULT_EVENT_LOOPS),
+                                .orElse(
+                                        NodeCapacity.eventLoops(
+                                                Runtime.getRuntime().availableProcessors(),
+                                                content.dataDirs().size())),
                         Optional.ofNullable(limits.busyPoll())
                                 .orElse(LoopConfig.DEFAULT_BUSY_POLL)),
                 time("attachment-term", content.attachmentTerm(), AttachmentTerms.DEFAULT_TERM),

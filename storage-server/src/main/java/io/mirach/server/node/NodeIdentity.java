@@ -246,17 +246,18 @@ final class NodeIdentity implements AutoCloseable {
             views.add(view(dirs.get(i), config.raftAddressOf(i)));
         }
         return new NodeView(
-                config.name(),
-                VERSION,
-                membership().isPresent(),
-                clusterId(),
-                config.nativeAddress().toString(),
-                config.httpAddress().toString(),
-                config.zone(),
-                config.rack(),
-                config.labels(),
-                views,
-                STARTED_AT_MS);
+                        config.name(),
+                        VERSION,
+                        membership().isPresent(),
+                        clusterId(),
+                        config.nativeAddress().toString(),
+                        config.httpAddress().toString(),
+                        config.zone(),
+                        config.rack(),
+                        config.labels(),
+                        views,
+                        STARTED_AT_MS)
+                .withMaxReplicas(NodeCapacity.maxReplicas());
     }
 
     private DataDirView view(NodeDir dir, String raftAddress) {

@@ -54,6 +54,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.TableProperties;
@@ -75,6 +76,7 @@ import org.slf4j.LoggerFactory;
 public final class ChunkStore implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ChunkStore.class);
     private static final int VIEWS_KEPT = 2048;
+    private static final int REGIONS_KEPT = 4096;
 
     private final ColumnFamily family;
     private final GroupPosition position;
@@ -83,7 +85,7 @@ public final class ChunkStore implements AutoCloseable {
     private final GarbageCollection garbage;
     private final KeptSegments segments;
     private final SegmentCleaner cleaner;
-    private final SealedViews views = new SealedViews(VIEWS_KEPT);
+    private final SealedViews views;
     private final RecentWrites recent = new RecentWrites();
     private final RecordReader records;
     private final ChainReader reader;
@@ -116,7 +118,8 @@ public final class ChunkStore implements AutoCloseable {
                         family,
                         family.call("get", (db, handle) -> db.get(handle, ChunkKeys.position())));
         this.segments = new KeptSegments(files, family.name());
-        this.stripes = new LoggedStripes(family, stripeRecords);
+        this.views = new SealedViews(memory.cacheCapacity(VIEWS_KEPT));
+        this.stripes = new LoggedStripes(family, stripeRecords, memory.cacheCapacity(REGIONS_KEPT));
         this.cleaner =
                 new SegmentCleaner(
                         family, files, segments, stripes, this::moveFromLog, reclaimer, freeSpace);
@@ -124,7 +127,7 @@ public final class ChunkStore implements AutoCloseable {
         this.inPlace = new InPlaceCopy(this, family, position, segments, cleaner, journal);
         this.records = new RecordReader(family, recent);
         CachedBlocks cached = new CachedBlocks(memory.readCache());
-        CachedExtents extents = new CachedExtents(cached, VIEWS_KEPT);
+        CachedExtents extents = new CachedExtents(cached, memory.cacheCapacity(VIEWS_KEPT));
         this.reader = new ChainReader(family, recent, views, stripes, cached, extents, segments);
         this.copies = new BlockCopies(family, segments);
         this.patches = new PatchReader(family, stripes, segments);
@@ -137,6 +140,11 @@ public final class ChunkStore implements AutoCloseable {
         this.deleted = new DeletedBlocks(family, reclaimer, freeSpace, garbage, cleaner);
         memory.storeOpened();
         family.beforeClose(this::beforeClose);
+    }
+
+    /** See {@link StoreMemory#cacheCapacity}. */
+    public IntSupplier cacheCapacity(int most) {
+        return memory.cacheCapacity(most);
     }
 
     /** The position of the newest commit; {@link LogPosition#NONE} in a new store. */

@@ -11,6 +11,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntSupplier;
 
 /**
  * The memory and the descriptors of all stores of a process, divided among its data dirs. A dir
@@ -22,6 +23,9 @@ public final class StoreMemory implements AutoCloseable {
     // A drain of so much takes some milliseconds. With a quarter of it, most of the gain is gone.
     private static final long MAX_DEFERRED_BYTES = 4 << 20;
     private static final long ALL_DEFERRED_BYTES = Runtime.getRuntime().maxMemory() / 16;
+    // The caches of a store's records take 10 MiB when full. All stores get a sixth of the heap.
+    private static final long FULL_CACHES =
+            Math.max(1, Runtime.getRuntime().maxMemory() / 6 / (10 << 20));
     private static final long MIN_SHARE_BYTES = 1 << 20;
     // Segments are small: so many are 128 GiB of blocks.
     private static final int MAX_OPEN_SEGMENTS = 16 << 10;
@@ -90,6 +94,14 @@ public final class StoreMemory implements AutoCloseable {
 
     void storeClosed() {
         openStores.decrementAndGet();
+    }
+
+    /** How many records a cache of one store may keep: {@code most}, or fewer among many stores. */
+    IntSupplier cacheCapacity(int most) {
+        return () -> {
+            int stores = openStores.get();
+            return stores <= FULL_CACHES ? most : (int) (most * FULL_CACHES / stores);
+        };
     }
 
     /** How much of the heap an open store may take for {@link DeferredWrites}. */

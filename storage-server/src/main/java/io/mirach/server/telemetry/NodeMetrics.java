@@ -5,9 +5,11 @@ import io.mirach.metrics.ChangingGauges;
 import io.mirach.metrics.Metrics;
 import io.mirach.model.ClusterImage;
 import io.mirach.raft.CommandTimes;
+import io.mirach.raft.RaftMemory;
 import io.mirach.server.chunk.VolumeTimes;
 import io.mirach.server.cluster.ClusterMap;
 import io.mirach.server.cluster.VolumeHeads;
+import io.netty.util.internal.PlatformDependent;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
@@ -78,6 +80,21 @@ public final class NodeMetrics implements AutoCloseable {
                                                     "mirach_store_memory_bytes",
                                                     "Memory outside of the heap that the stores of"
                                                             + " all data dirs take.",
+                                                    bytes,
+                                                    "part",
+                                                    part));
+                    Map.of(
+                                    "log_entries",
+                                    RaftMemory.OF_PROCESS.entries().usedBytes(),
+                                    "proposals",
+                                    RaftMemory.OF_PROCESS.proposals().usedBytes(),
+                                    "network",
+                                    Math.max(0, PlatformDependent.usedDirectMemory()))
+                            .forEach(
+                                    (part, bytes) ->
+                                            look.add(
+                                                    "mirach_buffer_memory_bytes",
+                                                    "Memory that data takes on its way through the node.",
                                                     bytes,
                                                     "part",
                                                     part));

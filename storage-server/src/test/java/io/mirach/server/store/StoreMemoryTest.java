@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,6 +40,20 @@ class StoreMemoryTest {
         }
         memory.close();
         assertThat(memory.usedBytes()).isEmpty();
+    }
+
+    @Test
+    void cachesOfManyStoresShareASixthOfTheHeap() {
+        try (StoreMemory memory = new StoreMemory(StoreConfigs.unflushed())) {
+            IntSupplier bytes = memory.cacheCapacity(10 << 20);
+            memory.storeOpened();
+            assertThat(bytes.getAsInt()).isEqualTo(10 << 20);
+            for (int stores = 1; stores < 1000; stores++) {
+                memory.storeOpened();
+            }
+            long heap = Runtime.getRuntime().maxMemory();
+            assertThat(1000L * bytes.getAsInt()).isBetween(heap / 12, heap / 6);
+        }
     }
 
     @Test

@@ -423,7 +423,12 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
     }
 
     private void refused(Sent sent) {
-        if (!sent.heartbeat() && window.isCurrent(sent)) {
+        if (!sent.heartbeat()) {
+            if (!window.isCurrent(sent)) {
+                return; // One pause for all that was in flight: a long one would hold up
+                // heartbeats.
+            }
+            window.narrow();
             resendFrom(sent.firstIndex());
         }
         error();

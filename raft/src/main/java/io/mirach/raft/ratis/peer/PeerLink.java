@@ -49,8 +49,8 @@ final class PeerLink {
     private static final long WATCH_MILLIS = 500;
     private static final long PROBE_NANOS = TimeUnit.SECONDS.toNanos(5);
     // A few large entries may wait for the socket; more waits in the log.
-    private static final WriteBufferWaterMark WRITE_BUFFER =
-            new WriteBufferWaterMark(512 << 10, 2 << 20);
+    private static final int MAX_UNSENT_BYTES = 2 << 20;
+    private static final int MIN_UNSENT_BYTES = 64 << 10;
     private static final long MIN_BACKOFF_MILLIS = 20;
     private static final long MAX_BACKOFF_MILLIS = 1000;
 
@@ -123,8 +123,7 @@ final class PeerLink {
                 bootstrap
                         .clone(loop)
                         .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
-                        .option(ChannelOption.TCP_NODELAY, true)
-                        .option(ChannelOption.WRITE_BUFFER_WATER_MARK, WRITE_BUFFER);
+                        .option(ChannelOption.TCP_NODELAY, true);
     }
 
     EventLoop loop() {
@@ -257,7 +256,14 @@ final class PeerLink {
                 });
     }
 
+    private void limitUnsent() {
+        long share = settings.memory().unsentBytesPerConnection();
+        int most = (int) Math.max(MIN_UNSENT_BYTES, Math.min(MAX_UNSENT_BYTES, share));
+        channel.config().setWriteBufferWaterMark(new WriteBufferWaterMark(most / 4, most));
+    }
+
     private void up() {
+        limitUnsent();
         state = State.UP;
         backoffMillis = MIN_BACKOFF_MILLIS;
         silentSince = System.nanoTime();
@@ -302,6 +308,7 @@ final class PeerLink {
                     "it answers nothing" + (probing ? ", or large packets are lost (MTU)" : ""));
             return;
         }
+        limitUnsent();
         if (!users.isEmpty() && isProbeDue()) {
             probe();
         }

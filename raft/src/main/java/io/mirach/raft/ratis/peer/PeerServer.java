@@ -1,5 +1,6 @@
 package io.mirach.raft.ratis.peer;
 
+import io.mirach.raft.ratis.disk.EntryCache;
 import io.mirach.raft.ratis.peer.VoteGuard.Call;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
@@ -53,8 +54,6 @@ final class PeerServer {
     private static final long IDLE_SECONDS = 10;
     // Requests of one connection that wait for those threads; beyond it nothing more is read.
     private static final int MAX_WAITING = 256;
-    // Of the heap, for entries that are not applied yet.
-    private static final int UNAPPLIED_SHARE = 8;
 
     private final RaftServer server;
     private final PeerSettings settings;
@@ -95,8 +94,7 @@ final class PeerServer {
         this.threads.allowCoreThreadTimeOut(true);
         this.order = new TasksInOrder(loop, threads);
         this.synced = new SyncedAnswers(loop);
-        this.unapplied =
-                new UnappliedEntries(loop, Runtime.getRuntime().maxMemory() / UNAPPLIED_SHARE);
+        this.unapplied = new UnappliedEntries(loop, settings.memory()::unappliedBytesPerHost);
         this.bootstrap =
                 bootstrap
                         .group(loop)
@@ -266,6 +264,11 @@ final class PeerServer {
         private void append(long call, RaftGroupId group, AppendEntriesRequestProto request) {
             try {
                 RaftServer.Division division = server.getDivision(group);
+                if (request.getEntriesCount() > 0
+                        && EntryCache.of(division.getRaftStorage()).isFull()) {
+                    throw new IOException(
+                            "no memory for entries until the disk has written others");
+                }
                 if (hasMembers(request)) {
                     ListenerTimer.end(division);
                 }

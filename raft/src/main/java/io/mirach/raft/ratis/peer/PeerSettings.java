@@ -2,6 +2,7 @@ package io.mirach.raft.ratis.peer;
 
 import io.mirach.raft.PeerConnections;
 import io.mirach.raft.RaftHostConfig;
+import io.mirach.raft.RaftMemory;
 import java.net.InetSocketAddress;
 import java.util.UUID;
 
@@ -21,4 +22,5 @@ public record PeerSettings(
         long callTimeoutMillis,
         VoteGuard guard,
         History.Source histories,
-        PeerConnections connections) {}
+        PeerConnections connections,
+        RaftMemory memory) {}

@@ -8,11 +8,12 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /**
- * Bounds the entries that the replicas here have received and not applied. Ratis keeps them in
- * memory, and while a store stalls there is soon more of them than heap. Answers to a leader wait
- * while there are too many, so it sends no more than its window.
+ * Bounds the entries that the replicas here have received and not applied. While a store stalls,
+ * they would push all others out of memory, and fill the disk. Answers to a leader wait while there
+ * are too many, so it sends no more than its window.
  *
  * <p>Only committed entries are waited for: to commit the others may take this very answer.
  * Thread-safe.
@@ -41,14 +42,14 @@ final class UnappliedEntries {
     }
 
     private final EventLoop loop;
-    private final long maxBytes;
+    private final LongSupplier maxBytes;
     private final Map<UUID, Backlog> byGroup = new HashMap<>();
     private long totalBytes;
 
     /**
      * @param maxBytes of all groups together; each may have its share of it at any time
      */
-    UnappliedEntries(EventLoop loop, long maxBytes) {
+    UnappliedEntries(EventLoop loop, LongSupplier maxBytes) {
         this.loop = loop;
         this.maxBytes = maxBytes;
     }
@@ -89,14 +90,15 @@ final class UnappliedEntries {
     }
 
     private boolean isTooLarge(Backlog backlog) {
-        if (totalBytes <= maxBytes) {
+        long most = maxBytes.getAsLong();
+        if (totalBytes <= most) {
             return false;
         }
         // Groups that receive nothing have not been looked at since.
         byGroup.values().forEach(this::dropApplied);
         byGroup.values().removeIf(other -> other != backlog && other.batches.isEmpty());
-        return totalBytes > maxBytes
-                && backlog.bytes > maxBytes / byGroup.size()
+        return totalBytes > most
+                && backlog.bytes > most / byGroup.size()
                 && backlog.replica.applied() < backlog.replica.committed();
     }
 

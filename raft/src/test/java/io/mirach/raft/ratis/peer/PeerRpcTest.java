@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.mirach.raft.LoopbackPorts;
 import io.mirach.raft.PeerConnections;
+import io.mirach.raft.RaftMemory;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.io.DataInputStream;
@@ -105,7 +106,8 @@ class PeerRpcTest {
                                             public void asks(UUID groupId) {}
                                         }),
                                 new HistoryOf(id),
-                                PeerConnections.PLAIN));
+                                PeerConnections.PLAIN,
+                                RaftMemory.OF_PROCESS));
         open.add(rpc);
         rpc.start();
         return rpc;

@@ -15,7 +15,7 @@ class UnappliedEntriesTest {
     private static final UUID OTHER = new UUID(1, 2);
 
     private final DefaultEventLoop loop = new DefaultEventLoop();
-    private final UnappliedEntries entries = new UnappliedEntries(loop, 100);
+    private final UnappliedEntries entries = new UnappliedEntries(loop, () -> 100);
     private final Follower follower = new Follower();
     private final Follower other = new Follower();
 

@@ -4,6 +4,7 @@ import io.mirach.server.store.cache.CachedBlocks;
 import io.mirach.server.store.format.ExtentRecord;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.function.IntSupplier;
 
 /**
  * The extent records that reads used last, as RocksDB has them now. They follow the rules of {@link
@@ -15,14 +16,14 @@ public final class CachedExtents {
     private record Key(long layer, long extent) {}
 
     private final CachedBlocks blocks;
-    private final int capacity;
+    private final IntSupplier capacity;
     // Guarded by this; the one that was used longest ago first.
     private final Map<Key, ExtentRecord> records = new LinkedHashMap<>(16, 0.75f, true);
 
     /**
      * @param capacity records kept; each takes about 500 bytes with 4 MiB extents
      */
-    public CachedExtents(CachedBlocks blocks, int capacity) {
+    public CachedExtents(CachedBlocks blocks, IntSupplier capacity) {
         this.blocks = blocks;
         this.capacity = capacity;
     }
@@ -38,7 +39,7 @@ public final class CachedExtents {
             return;
         }
         records.put(new Key(layer, extent), found);
-        if (records.size() > capacity) {
+        while (records.size() > capacity.getAsInt()) {
             records.remove(records.keySet().iterator().next());
         }
     }

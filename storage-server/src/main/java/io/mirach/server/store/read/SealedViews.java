@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.IntSupplier;
 
 /**
  * Remembers which layer has each block of an extent, of all layers below a head together: so a read
@@ -52,7 +53,7 @@ public final class SealedViews {
         }
     }
 
-    private final int capacity;
+    private final IntSupplier capacity;
     // Guarded by this, as all below; the one that was used longest ago first.
     private final Map<Key, Kept> views = new LinkedHashMap<>(16, 0.75f, true);
     private long changes;
@@ -61,7 +62,7 @@ public final class SealedViews {
     /**
      * @param capacity views kept; each takes about 2 KiB with 4 MiB extents
      */
-    public SealedViews(int capacity) {
+    public SealedViews(IntSupplier capacity) {
         this.capacity = capacity;
     }
 
@@ -88,7 +89,7 @@ public final class SealedViews {
             return;
         }
         views.put(new Key(extent, chain.get(1)), new Kept(view, chain, token));
-        if (views.size() > capacity) {
+        while (views.size() > capacity.getAsInt()) {
             views.remove(views.keySet().iterator().next());
         }
     }

@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntSupplier;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
@@ -28,8 +29,6 @@ import org.rocksdb.WriteBatch;
 public final class LoggedStripes {
     private static final int STRIPES = 32;
     private static final int BLOCKS = STRIPES * LoggedStripe.BLOCKS;
-    // Each takes about 350 bytes.
-    private static final int REGIONS_KEPT = 4096;
 
     /** A stripe's or region's. */
     private record Key(long layer, long number) {}
@@ -55,6 +54,7 @@ public final class LoggedStripes {
 
     private final ColumnFamily family;
     private final StripeRecords records;
+    private final IntSupplier capacity;
     private final LiveBlocks liveBlocks = new LiveBlocks();
     private final Map<Key, Region> regions = new LinkedHashMap<>(16, 0.75f, true);
     private final Map<Key, Change> changes = new HashMap<>();
@@ -66,10 +66,12 @@ public final class LoggedStripes {
 
     /**
      * @param records of this store and others
+     * @param capacity regions kept; each takes about 350 bytes
      */
-    public LoggedStripes(ColumnFamily family, StripeRecords records) {
+    public LoggedStripes(ColumnFamily family, StripeRecords records, IntSupplier capacity) {
         this.family = family;
         this.records = records;
+        this.capacity = capacity;
     }
 
     /** Any thread may ask. */
@@ -314,7 +316,7 @@ public final class LoggedStripes {
         changes.clear();
         last = null;
         Iterator<Key> eldest = regions.keySet().iterator();
-        while (regions.size() > REGIONS_KEPT) {
+        while (regions.size() > capacity.getAsInt()) {
             eldest.next();
             eldest.remove();
         }

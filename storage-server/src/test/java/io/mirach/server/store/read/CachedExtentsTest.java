@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class CachedExtentsTest {
     private final ExtentRecord found = ExtentRecord.empty(8);
     private final CachedBlocks blocks = new CachedBlocks(new ReadCache(0));
-    private final CachedExtents extents = new CachedExtents(blocks, 2);
+    private final CachedExtents extents = new CachedExtents(blocks, () -> 2);
 
     @Test
     void readThatBeganBeforeTheEndOfAChangeAddsNothing() {

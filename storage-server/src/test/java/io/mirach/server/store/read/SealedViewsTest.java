@@ -12,7 +12,7 @@ class SealedViewsTest {
     private static final SealedViews.View VIEW =
             new SealedViews.View(new long[] {5}, new short[] {0, 1});
 
-    private final SealedViews views = new SealedViews(2);
+    private final SealedViews views = new SealedViews(() -> 2);
 
     @Test
     void aViewIsFoundUntilItsExtentChanges() {

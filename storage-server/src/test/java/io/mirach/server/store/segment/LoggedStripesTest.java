@@ -31,7 +31,7 @@ class LoggedStripesTest {
     void storeAStripeThatIsNotInMemory() throws IOException, RocksDBException {
         opened = new TestFamily(dir);
         family = opened.family();
-        stripes = new LoggedStripes(family, records);
+        stripes = new LoggedStripes(family, records, () -> 4096);
         commit(OLD, () -> {});
         records.forget(stripes);
     }

@@ -6,8 +6,8 @@ import org.junit.jupiter.api.Test;
 
 class StripeRecordsTest {
     private final StripeRecords records = new StripeRecords();
-    private final LoggedStripes store = new LoggedStripes(null, records);
-    private final LoggedStripes other = new LoggedStripes(null, records);
+    private final LoggedStripes store = new LoggedStripes(null, records, () -> 1);
+    private final LoggedStripes other = new LoggedStripes(null, records, () -> 1);
 
     private static byte[] record(int content) {
         return new byte[] {(byte) content};

@@ -20,8 +20,6 @@ import org.apache.ratis.util.function.CheckedConsumer;
  * Writes one segment file. Stands before Ratis's class of this name, which fills the file with
  * zeroes ahead of every entry: that spares small ones a change of the file's length with each sync,
  * but costs large ones, of which each is a change of it anyway, a second write of all they have.
- * Where Ratis's own is found first on the class path, the log is the same, and only slower to
- * write.
  *
  * <p>A new segment is written over a recycled one if there is one ({@link RecycledSegments}). There
  * the rest of each page is zero behind what was written last, and the pages behind it have what

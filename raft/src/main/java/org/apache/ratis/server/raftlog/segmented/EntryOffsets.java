@@ -25,6 +25,6 @@ public final class EntryOffsets {
         LogRecord entry = segment == null ? null : segment.getLogRecord(index);
         return entry == null
                 ? Optional.empty()
-                : Optional.of(new EntryOffset(segment.getStartIndex(), entry.getOffset()));
+                : Optional.of(new EntryOffset(segment.getStartIndex(), entry.offsetBytes()));
     }
 }
