@@ -36,8 +36,8 @@ public interface RaftHost extends AutoCloseable {
     }
 
     /**
-     * Told once, when a group or the whole host stopped by itself (failed fsync, full log): the
-     * process must end.
+     * Told once, when a group or the whole host stopped by itself (failed fsync, full log): it must
+     * be {@link #abandon abandoned}.
      */
     interface FailureListener {
         void failed(String what, Throwable cause);
@@ -133,6 +133,16 @@ public interface RaftHost extends AutoCloseable {
      * being applied for longer counts as well: then the disk of the state is what is slow.
      */
     Duration syncTime();
+
+    /** For how long the oldest fsync under way has lasted; zero if there is none. Never blocks. */
+    Duration pendingSyncTime();
+
+    /**
+     * Gives the disk up: this host stops answering peers, fails what waits for it, and writes its
+     * logs no more. To the others, and at the next start, it is as if it was killed. Never blocks.
+     * {@link #close} then frees what it holds, and blocks as long as the disk hangs.
+     */
+    void abandon(Throwable cause);
 
     /** This host's side of the read lease: answers a peer's questions; see {@link ReadLease}. */
     ReadLease readLease();

@@ -57,8 +57,16 @@ final class CommittedMembers {
     }
 
     /** The replica has applied everything up to an index. Called by one thread. */
-    void applied(long index) {
-        mark.ifPresent(now -> now.raise(index));
+    void applied(long index) throws IOException {
+        if (mark.isPresent()) {
+            mark.get().raise(index);
+        }
+    }
+
+    void close() throws IOException {
+        if (mark.isPresent()) {
+            mark.get().close();
+        }
     }
 
     Optional<AppliedMark> mark() {

@@ -90,7 +90,7 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
         /** This replica cannot apply an entry, and Ratis closes it. */
         void stateDamaged(long index, StateDamagedException damage);
 
-        /** This replica cannot go on, and neither can the process. */
+        /** This replica cannot go on, and neither can its host. */
         void failed(String what, Throwable cause);
     }
 
@@ -198,6 +198,10 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
             throw new StateMachineException("leadership was lost and won again", null, false);
         }
         batch.appending();
+        if (batch.isCompleted()) {
+            // Its callers may have been told that it is not in the log.
+            throw new StateMachineException("the entry was given up", null, false);
+        }
         return transaction;
     }
 

@@ -87,6 +87,7 @@ final class RatisGroup<R>
     private volatile RaftServer.Division division;
     private volatile boolean served;
     private volatile boolean closing;
+    private volatile boolean abandoned;
     // Written under Ratis's lock of the division.
     private volatile Elected elected = new Elected(0, -1, 0);
 
@@ -381,7 +382,17 @@ final class RatisGroup<R>
 
     @Override
     public void applied(long index) {
-        members.applied(index);
+
+        if (abandoned) {
+            return;
+        }
+        try {
+            members.applied(index);
+        } catch (IOException e) {
+            if (!closing) {
+                failed("Entry " + index + " could not be marked as applied", e);
+            }
+        }
         checkpoints.applied(index);
         // With one left behind, another follower may be the only witness of this commit.
         if (userStateMachine.isReadAtFollowers() || view.leavesOneBehind()) {
@@ -391,7 +402,9 @@ final class RatisGroup<R>
 
     @Override
     public void membersCommitted(LogEntryProto configuration) throws IOException {
-        members.committed(configuration);
+        if (!abandoned) {
+            members.committed(configuration);
+        }
     }
 
     @Override
@@ -500,12 +513,24 @@ final class RatisGroup<R>
         offLock(() -> votingRight.tend(calls, division));
     }
 
-    /** Nothing is accepted any more; what Ratis has will still be completed by it. */
-    void beginClose() {
+    /** See {@link io.mirach.raft.RaftHost#abandon}. */
+    void abandon(Throwable cause) {
+        abandoned = true;
+        refuseAll();
+        proposer.abandon(cause);
+        tellRole(new RoleChange(elected.term, false, Optional.empty()));
+    }
+
+    private void refuseAll() {
         closing = true;
         checkpoints.close();
         proposer.close();
         host.leases().remove(groupId);
+    }
+
+    /** Nothing is accepted any more; what Ratis has will still be completed by it. */
+    void beginClose() {
+        refuseAll();
         entries.close();
     }
 
@@ -516,5 +541,10 @@ final class RatisGroup<R>
         timer.close();
         proposer.abandon(new CompletionException("the group was closed", null));
         executor.close();
+        try {
+            members.close();
+        } catch (IOException e) {
+            LOG.warn("The mark of {} did not close cleanly: {}", groupId, e.toString());
+        }
     }
 }

@@ -9,6 +9,7 @@ import io.mirach.raft.RaftHost;
 import io.mirach.raft.RaftHostConfig;
 import io.mirach.raft.ReadLease;
 import io.mirach.raft.ReplicatedLog;
+import io.mirach.raft.ratis.disk.AbandonedLogs;
 import io.mirach.raft.ratis.disk.ReplicaFiles;
 import io.mirach.raft.ratis.peer.PeerTransportFactory;
 import io.mirach.raft.ratis.peer.VoteGuard;
@@ -61,6 +62,7 @@ public final class RatisHost implements RaftHost {
     private final AtomicBoolean closed = new AtomicBoolean();
     private volatile RaftServer server;
     private long watches; // Confined to the timer.
+    private volatile boolean abandoned;
 
     private RatisHost(
             RaftHostConfig config,
@@ -117,7 +119,7 @@ public final class RatisHost implements RaftHost {
      *
      * @param stateMachines opens the state machine of each group, on a thread that may block
      * @param leaseChannel how this host asks its peers for read leases
-     * @param failureListener told once if the host or a group stops by itself: end the process
+     * @param failureListener told once if the host or a group stops by itself
      * @param backfillListener told of replicas that the log cannot bring up to date
      * @throws IOException if the address is taken or a group on disk cannot be opened; nothing is
      *     left running then
@@ -291,6 +293,9 @@ public final class RatisHost implements RaftHost {
             management.execute(
                     () -> {
                         try {
+                            if (abandoned) {
+                                throw new IOException("the disk was given up");
+                            }
                             task.run();
                             done.complete(null);
                         } catch (Throwable t) {
@@ -311,6 +316,11 @@ public final class RatisHost implements RaftHost {
             longest = applying.compareTo(longest) > 0 ? applying : longest;
         }
         return longest;
+    }
+
+    @Override
+    public Duration pendingSyncTime() {
+        return SyncTimes.of(serverId()).pending();
     }
 
     private String serverId() {
@@ -352,8 +362,17 @@ public final class RatisHost implements RaftHost {
         if (closed.get() || !failed.compareAndSet(false, true)) {
             return;
         }
-        LOG.error("{}: this process must end", what, cause);
+        LOG.error("{}: this data dir cannot go on", what, cause);
         failureListener.failed(what, cause);
+    }
+
+    @Override
+    public void abandon(Throwable cause) {
+        abandoned = true;
+        failed.set(true);
+        AbandonedLogs.add(config.storageDir());
+        PeerTransportFactory.silence(server);
+        groups.all().forEach(group -> group.abandon(cause));
     }
 
     @Override
@@ -377,6 +396,7 @@ public final class RatisHost implements RaftHost {
         leases.close();
         timer.close();
         SyncTimes.forget(serverId());
+        AbandonedLogs.remove(config.storageDir());
     }
 
     /** What groups see of their host. */

@@ -95,7 +95,13 @@ final class SyncTimes {
             sum += sumNanos[i];
             count += counts[i];
         }
-        long longest = count == 0 ? 0 : sum / count;
+        return Duration.ofNanos(Math.max(count == 0 ? 0 : sum / count, pending().toNanos()));
+    }
+
+    /** How long the longest of those under way has taken; zero if there is none. */
+    synchronized Duration pending() {
+        long now = now();
+        long longest = 0;
         for (Sync sync : underWay) {
             longest = Math.max(longest, now - sync.beganNanos);
         }

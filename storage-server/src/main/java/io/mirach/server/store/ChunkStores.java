@@ -366,13 +366,27 @@ public final class ChunkStores implements AutoCloseable {
         }
     }
 
-    /** A store that refuses this refuses all writes, until it is opened anew: the process ends. */
+    /** A store that refuses this refuses all writes, until it is opened anew. */
     private StoreException refused(String what, RocksDBException e) {
         StoreException failure = new StoreException(what, e);
         if (!StoreException.isNoSpace(e)) {
             failures.fail(failure);
         }
         return failure;
+    }
+
+    /** Takes no more writes, and flushes nothing when it is closed. Never blocks. */
+    public void abandon(Throwable cause) {
+        failures.refuseWrites(new StoreException(dir + " was given up", cause));
+    }
+
+    /**
+     * Ends the background jobs of a store that is abandoned and not closed yet. Not while its disk
+     * hangs: RocksDB may wait for it under a lock that all stores of the process need.
+     */
+    public void cancelJobs() {
+        db.cancelAllBackgroundWork(false);
+        reclaimer.stop();
     }
 
     /** Closes what is open; makes everything durable, if so configured. Idempotent. */

@@ -1,9 +1,10 @@
 package io.mirach.raft.ratis.disk;
 
 import io.mirach.raft.DurableFiles;
+import java.io.Closeable;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.nio.MappedByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,21 +19,23 @@ import java.util.UUID;
  * checkpoint. That the file is there says that the replica was created: a log that has vanished is
  * not taken for one that never was.
  *
- * <p>The file is mapped into memory: a store per entry costs nothing, and the number survives the
- * process. After a power cut it may be as old as the last {@link #sync}.
+ * <p>Each entry writes the number without a sync, so it survives the process. The file is not
+ * mapped: a page fault on a disk that hangs would stop the whole JVM at its next safepoint. After a
+ * power cut it may be as old as the last {@link #sync}.
  *
  * <p>{@link #raise} is called by one thread at a time.
  */
-public final class AppliedMark {
+public final class AppliedMark implements Closeable {
     static final String PREFIX = "applied-";
     private static final int BYTES = Long.BYTES;
     private static final int CHECK_BITS = 16;
 
-    private final MappedByteBuffer file;
+    private final FileChannel file;
+    private final ByteBuffer number = ByteBuffer.allocateDirect(BYTES);
     private final long found;
     private long index;
 
-    private AppliedMark(MappedByteBuffer file, long index) {
+    private AppliedMark(FileChannel file, long index) {
         this.file = file;
         this.found = index;
         this.index = index;
@@ -50,11 +53,7 @@ public final class AppliedMark {
             // Also in the place of one that is damaged.
             set(storageDir, group, -1);
         }
-        try (FileChannel channel =
-                FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
-            MappedByteBuffer file = channel.map(FileChannel.MapMode.READ_WRITE, 0, BYTES);
-            return new AppliedMark(file, stored.orElse(-1));
-        }
+        return new AppliedMark(FileChannel.open(path, StandardOpenOption.WRITE), stored.orElse(-1));
     }
 
     /** Sets the mark of a replica that is not open. Blocks. */
@@ -64,10 +63,10 @@ public final class AppliedMark {
     }
 
     /** Notes that everything up to {@code appliedIndex} is applied. */
-    public void raise(long appliedIndex) {
+    public void raise(long appliedIndex) throws IOException {
         if (appliedIndex > index) {
             index = appliedIndex;
-            file.putLong(0, encode(appliedIndex));
+            file.write(number.clear().putLong(0, encode(appliedIndex)), 0);
         }
     }
 
@@ -78,7 +77,16 @@ public final class AppliedMark {
 
     /** Blocks; any thread. */
     public void sync() {
-        file.force();
+        try {
+            file.force(false);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        file.close();
     }
 
     static boolean exists(Path storageDir, UUID group) {
@@ -103,7 +111,7 @@ public final class AppliedMark {
         }
     }
 
-    /** Index and check in one number, so that a single store changes both. */
+    /** Index and check in one number, so that a single write changes both. */
     private static long encode(long index) {
         long number = index + 1;
         long mixed = number * 0x9E3779B97F4A7C15L;

@@ -127,6 +127,14 @@ final class PeerRpc implements RaftServerRpc {
         }
     }
 
+    /** Neither answers nor asks from now on. Never blocks. */
+    void silence() {
+        if (!closed.get()) {
+            server.silence();
+            askingLoop.execute(() -> links.values().forEach(PeerLink::close));
+        }
+    }
+
     // ---- RaftServerRpc ----
 
     @Override

@@ -128,6 +128,15 @@ final class PeerServer {
         return threads;
     }
 
+    /** Ends all connections as soon as the loop is free. Never blocks. */
+    void silence() {
+        Channel open = listening;
+        if (open != null) {
+            open.close();
+        }
+        connections.close();
+    }
+
     void close() {
         Channel open = listening;
         if (open != null) {

@@ -41,6 +41,11 @@ public final class PeerTransportFactory implements ServerFactory {
         ((PeerRpc) server.getServerRpc()).reach(peer, HostPort.parse(address));
     }
 
+    /** See {@link io.mirach.raft.RaftHost#abandon}. */
+    public static void silence(RaftServer server) {
+        ((PeerRpc) server.getServerRpc()).silence();
+    }
+
     @Override
     public RpcType getRpcType() {
         return type;

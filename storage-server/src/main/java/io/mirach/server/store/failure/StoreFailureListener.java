@@ -1,7 +1,7 @@
 package io.mirach.server.store.failure;
 
 /**
- * Told when the disk fails the store: the process must end. May be called more than once, by any
+ * Told when the disk fails the store: its data dir must end. May be called more than once, by any
  * thread; must not block.
  */
 public interface StoreFailureListener {

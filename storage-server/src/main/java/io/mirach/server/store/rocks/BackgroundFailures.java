@@ -84,6 +84,11 @@ public final class BackgroundFailures implements AutoCloseable {
         db.cancelAllBackgroundWork(false);
     }
 
+    /** Refuses all writes from now on. Never blocks. */
+    public void refuseWrites(StoreException why) {
+        fatal = fatal.or(() -> Optional.of(why));
+    }
+
     /** The store is open. */
     void judge(FailedJob job) {
         switch (job.kind()) {

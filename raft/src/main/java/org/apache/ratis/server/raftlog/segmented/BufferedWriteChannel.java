@@ -1,5 +1,6 @@
 package org.apache.ratis.server.raftlog.segmented;
 
+import io.mirach.raft.ratis.disk.AbandonedLogs;
 import io.mirach.raft.ratis.disk.RecycledSegments;
 import io.mirach.raft.ratis.disk.SectorSums;
 import io.mirach.raft.ratis.disk.UncachedWrites;
@@ -73,6 +74,7 @@ class BufferedWriteChannel implements Closeable {
      */
     static BufferedWriteChannel open(File file, boolean append, ByteBuffer buffer)
             throws IOException {
+        AbandonedLogs.requireWritable(file);
         boolean recycled = !append && RecycledSegments.take(file.toPath());
         FileChannel channel =
                 FileChannel.open(
@@ -98,6 +100,7 @@ class BufferedWriteChannel implements Closeable {
         long outstanding = unwrittenBytes() + bytes;
         boolean isHeader = position == 0 && buffer.position() == 0;
         if (bytes < LARGE_BYTES && !isHeader && position + outstanding > size) {
+            AbandonedLogs.requireWritable(file);
             preallocate.apply(channel, outstanding);
             size = channel.size();
         }
@@ -168,6 +171,7 @@ class BufferedWriteChannel implements Closeable {
      * would say that all is well.
      */
     private void begin() throws IOException {
+        AbandonedLogs.requireWritable(file);
         if (uncertain) {
             throw new IOException(file + " could not be written before");
         }
@@ -208,7 +212,7 @@ class BufferedWriteChannel implements Closeable {
         if (channel.isOpen()) {
             try (channel;
                     FileChannel unused = uncached.orElse(null)) {
-                if (uncertain) {
+                if (uncertain || AbandonedLogs.contains(file)) {
                     return; // As after a kill: the next start finds out what there is.
                 }
                 if (!recycled) {
