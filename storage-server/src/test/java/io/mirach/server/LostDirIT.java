@@ -67,7 +67,7 @@ class LostDirIT {
                                 assertThat(e.code()).isEqualTo(ErrorCode.CONFLICT);
                                 assertThat(e.remedy().toString()).contains("--replace");
                             });
-            awaitReplaced(cluster, http);
+            cluster.admin(0).addNode(new AddNodeRequest(http, true));
 
             cluster.awaitHealthy();
             await().atMost(SOON)
@@ -87,14 +87,6 @@ class LostDirIT {
             }
             assertThat(cluster.failures).isEmpty();
         }
-    }
-
-    /** The node counts as alive until its heartbeats have been missed for a while. */
-    private static void awaitReplaced(InProcessCluster cluster, String http) {
-        await().atMost(SOON)
-                .ignoreExceptionsMatching(
-                        e -> e instanceof MirachException m && m.getMessage().contains("is alive"))
-                .untilAsserted(() -> cluster.admin(0).addNode(new AddNodeRequest(http, true)));
     }
 
     private static boolean isSettled(PgView pg) {

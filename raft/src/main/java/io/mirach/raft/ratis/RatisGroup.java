@@ -516,21 +516,17 @@ final class RatisGroup<R>
     /** See {@link io.mirach.raft.RaftHost#abandon}. */
     void abandon(Throwable cause) {
         abandoned = true;
-        refuseAll();
+        beginClose();
         proposer.abandon(cause);
         tellRole(new RoleChange(elected.term, false, Optional.empty()));
     }
 
-    private void refuseAll() {
+    /** Nothing is accepted any more; what Ratis has will still be completed by it. */
+    void beginClose() {
         closing = true;
         checkpoints.close();
         proposer.close();
         host.leases().remove(groupId);
-    }
-
-    /** Nothing is accepted any more; what Ratis has will still be completed by it. */
-    void beginClose() {
-        refuseAll();
         entries.close();
     }
 

@@ -373,6 +373,7 @@ public final class RatisHost implements RaftHost {
         AbandonedLogs.add(config.storageDir());
         PeerTransportFactory.silence(server);
         groups.all().forEach(group -> group.abandon(cause));
+        config.memory().hostClosed(config.peerId());
     }
 
     @Override

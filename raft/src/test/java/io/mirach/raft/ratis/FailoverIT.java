@@ -65,6 +65,33 @@ class FailoverIT {
     }
 
     @Test
+    void anAbandonedLeaderFallsSilentAndClosesWithoutWritingItsLog() throws IOException {
+        try (TestCluster cluster = three()) {
+            UUID group = cluster.createGroup();
+            acknowledge(cluster, group, "before");
+            cluster.converged(group);
+            Node failed = cluster.leader(group);
+
+            failed.host.abandon(new IOException("Input/output error"));
+
+            assertThat(failed.log(group).propose(command("refused"))).isCompletedExceptionally();
+            assertThat(failed.log(group).readable(false)).isCompletedExceptionally();
+            acknowledge(cluster, group, "after");
+            long logBytes = bytesOfLog(failed.logDirectory(group));
+            failed.stop();
+            assertThat(bytesOfLog(failed.logDirectory(group))).isEqualTo(logBytes);
+            failed.start();
+            assertThat(cluster.converged(group))
+                    .contains("before", "after")
+                    .doesNotContain("refused");
+        }
+    }
+
+    private static long bytesOfLog(Path folder) throws IOException {
+        return LogRetention.segments(folder).stream().mapToLong(LogRetention.Segment::bytes).sum();
+    }
+
+    @Test
     void anotherServesWhatWasAcknowledgedWhenTheLeaderStops() {
         try (TestCluster cluster = three()) {
             UUID group = cluster.createGroup();

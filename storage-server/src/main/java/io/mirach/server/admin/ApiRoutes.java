@@ -4,8 +4,6 @@ import io.javalin.config.JavalinConfig;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
 import io.javalin.http.HandlerType;
-import io.mirach.admin.DataDirView;
-import io.mirach.admin.NodeView;
 import io.mirach.model.trust.Permission;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -41,7 +39,6 @@ final class ApiRoutes {
     }
 
     private final JavalinConfig config;
-    private final NodeControl node;
     private final Supplier<Optional<AdminServer.Membership>> membership;
     private final ApiCallers callers;
     private final List<Route> table = new ArrayList<>();
@@ -52,7 +49,7 @@ final class ApiRoutes {
             Supplier<Optional<AdminServer.Membership>> membership,
             ApiCallers callers) {
         this.config = config;
-        this.node = node;
+
         this.membership = membership;
         this.callers = callers;
     }
@@ -201,30 +198,12 @@ final class ApiRoutes {
     }
 
     private AdminServer.Membership member() {
-        return membership.get().orElseThrow(() -> takesNoPart(node.view()));
+        return membership.get().orElseThrow(ApiRoutes::takesNoPart);
     }
 
-    /** Who has lost or added a disk must not be told to form a new cluster. */
-    private static MirachException takesNoPart(NodeView node) {
-        List<String> empty =
-                node.dataDirs().stream()
-                        .filter(dir -> dir.id().isEmpty())
-                        .map(DataDirView::path)
-                        .toList();
-        if (node.clusterId().isEmpty() || empty.isEmpty()) {
-            return new MirachException(
-                            ErrorCode.NOT_INITIALISED, "this node belongs to no cluster yet")
-                    .withRemedy("mirach cluster init --endpoint HOST:PORT,HOST:PORT,HOST:PORT");
-        }
-        return new MirachException(
-                        ErrorCode.NOT_INITIALISED,
-                        "this node takes no part in its cluster while it has empty data dirs: "
-                                + String.join(", ", empty))
-                .withRemedy(
-                        "mount their disks; if they are new or were lost, run on another node:"
-                                + " mirach node add "
-                                + node.httpAddress()
-                                + " --replace");
+    private static MirachException takesNoPart() {
+        return new MirachException(ErrorCode.NOT_INITIALISED, "this node belongs to no cluster yet")
+                .withRemedy("mirach cluster init --endpoint HOST:PORT,HOST:PORT,HOST:PORT");
     }
 
     private void onLeader(Context request, Order handler) throws InterruptedException {

@@ -2,6 +2,7 @@ package io.mirach.server.admin;
 
 import io.mirach.admin.NodeInitRequest;
 import io.mirach.admin.NodeView;
+import io.mirach.model.DataDir;
 
 /** What the admin API needs of the node itself. Blocks. Thread-safe. */
 public interface NodeControl {
@@ -9,4 +10,11 @@ public interface NodeControl {
 
     /** Makes this node a member of a cluster and begins to serve; idempotent for one request. */
     NodeView initialise(NodeInitRequest request);
+
+    /**
+     * Gives an empty folder an identity and a port, and remembers it. The node opens it once the
+     * cluster map lists the result. A folder with a sound data dir of this node keeps its identity.
+     * Idempotent; needs level 4.
+     */
+    DataDir prepareDir(String path);
 }

@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,7 +54,7 @@ final class ClusterInit {
     }
 
     private final NodeControl self;
-    private final NodeDir planDir;
+    private final Supplier<NodeDir> planDir;
     private final Credentials credentials;
     private final Membership membership;
     private final ReentrantLock oneAtATime = new ReentrantLock();
@@ -61,7 +62,11 @@ final class ClusterInit {
     /**
      * @param planDir where the plan is kept
      */
-    ClusterInit(NodeControl self, NodeDir planDir, Membership membership, Credentials credentials) {
+    ClusterInit(
+            NodeControl self,
+            Supplier<NodeDir> planDir,
+            Membership membership,
+            Credentials credentials) {
         this.credentials = credentials;
         this.self = self;
         this.planDir = planDir;
@@ -79,7 +84,9 @@ final class ClusterInit {
             return formAlone(request);
         } catch (IOException e) {
             throw new MirachException(
-                    ErrorCode.INTERNAL, "cannot keep the plan in " + planDir.path() + ": " + e, e);
+                    ErrorCode.INTERNAL,
+                    "cannot keep the plan in " + planDir.get().path() + ": " + e,
+                    e);
         } finally {
             oneAtATime.unlock();
         }
@@ -95,7 +102,7 @@ final class ClusterInit {
         Set<String> addresses = addresses(request);
         Optional<ClusterImage> formed = membership.image().filter(i -> i.version() > 0);
         if (formed.isPresent()) {
-            planDir.delete(PLAN_FILE);
+            planDir.get().delete(PLAN_FILE);
             return answerOfFormed(formed.get(), addresses);
         }
         Map<String, NodeView> views = look(addresses);
@@ -124,7 +131,7 @@ final class ClusterInit {
         }
         initialiseNodes(plan, views);
         membership.log(plan.form());
-        planDir.delete(PLAN_FILE);
+        planDir.get().delete(PLAN_FILE);
         LOG.info("cluster {} is formed", plan.form().clusterId());
         return membership.view();
     }
@@ -257,11 +264,11 @@ final class ClusterInit {
     }
 
     private void write(InitPlan plan) throws IOException {
-        planDir.writeDurably(PLAN_FILE, Json.mapper().writeValueAsBytes(plan));
+        planDir.get().writeDurably(PLAN_FILE, Json.mapper().writeValueAsBytes(plan));
     }
 
     private Optional<InitPlan> readPlan() throws IOException {
-        Optional<byte[]> bytes = planDir.read(PLAN_FILE);
+        Optional<byte[]> bytes = planDir.get().read(PLAN_FILE);
         if (bytes.isEmpty()) {
             return Optional.empty();
         }

@@ -4,6 +4,7 @@ import io.mirach.admin.ClusterView;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
+import io.mirach.model.DataDir;
 import io.mirach.model.StorageNode;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
@@ -67,6 +68,7 @@ public final class ClusterMember implements AutoCloseable {
     private final SecurityServices securityServices;
     private final ReplicaServices replicas;
     private final HostedGroups hosted;
+    private final NewDirs newDirs;
     private final Heartbeats heartbeats;
     private final ClusterAdmin admin;
     private final LeaderForwarding forwarding;
@@ -87,9 +89,6 @@ public final class ClusterMember implements AutoCloseable {
         StorageNode self = identity.asStorageNode();
         UUID clusterId = identity.membership().orElseThrow().clusterId();
         opened.push(threads::close);
-        StoreMemory memory = new StoreMemory(config.store(), config.dataDirs().size());
-        opened.push(memory::close);
-        metrics.showMemory(memory::usedBytes);
         EventLoops loops = EventLoops.start("mirach-io", config.eventLoops());
         opened.push(loops::close);
         ClusterMap map = MapCache.open(identity, threads);
@@ -103,11 +102,14 @@ public final class ClusterMember implements AutoCloseable {
         this.metaServices = new MetaServices(config, self, links, meta, threads);
         this.securityServices = new SecurityServices(config, links, meta, threads, loops);
         opened.push(securityServices::close);
-        this.hosted = replicas.open(identity, memory, metaServices, failureListener, opened);
-
-        DiskUsage usage = new DiskUsage(identity.dirs(), hosted::room, hosted::syncTime);
+        StoreMemory memory =
+                new StoreMemory(config.store(), identity.disks().roster().dirs().size());
+        metrics.showMemory(memory::usedBytes);
+        DirKeeper keeper = replicas.open(identity, memory, metaServices, failureListener, opened);
+        this.hosted = replicas.groups().orElseThrow();
+        this.newDirs = new NewDirs(config, identity, keeper::hasFailed);
         this.heartbeats =
-                new Heartbeats(identity, hosted, usage, replicas.backfills(), meta, map::topology);
+                new Heartbeats(identity, hosted, keeper, replicas.backfills(), meta, map::topology);
         this.admin = metaServices.admin(heartbeats::lastAnswer);
         this.forwarding =
                 new LeaderForwarding(
@@ -124,12 +126,13 @@ public final class ClusterMember implements AutoCloseable {
                         new ReplicaMetrics.Observed(
                                 hosted.reports(),
                                 map.topology(),
-                                heartbeats.usage(),
+                                keeper.usage(),
                                 replicas.backfills().progress()));
         metrics.showHealth(admin::health);
         followAddresses(config);
 
         map.onTopologyVersion(hosted::serve);
+        map.onTopology(image -> keeper.tend());
         map.onImage(image -> metaServices.reconciler().wake());
     }
 
@@ -215,7 +218,8 @@ public final class ClusterMember implements AutoCloseable {
 
     /** Creates this node's replica of the meta group, if it is to have one. Only while forming. */
     void createMetaReplica() {
-        if (!identity.isMetaMember()) {
+        Optional<UUID> dir = identity.firstMetaDir();
+        if (dir.isEmpty()) {
             return;
         }
         DirIdentity first = identity.membership().orElseThrow();
@@ -223,7 +227,7 @@ public final class ClusterMember implements AutoCloseable {
                 first.metaMembers().stream()
                         .map(m -> new Peer(m.dataDir(), m.raftAddress()))
                         .toList();
-        await(hosted.create(first.dirId(), new RaftGroupMembers(first.metaGroupId(), peers)));
+        await(hosted.create(dir.get(), new RaftGroupMembers(first.metaGroupId(), peers)));
     }
 
     /** Logs the first map and waits until it is known here. */
@@ -266,6 +270,10 @@ public final class ClusterMember implements AutoCloseable {
         }
     }
 
+    DataDir prepareDir(String path) {
+        return newDirs.prepare(path);
+    }
+
     ClusterImage topology() {
         return links.map().topology();
     }
@@ -287,8 +295,9 @@ public final class ClusterMember implements AutoCloseable {
         // First those who give orders.
         threads.stop();
         handOver();
+        boolean outvoted = hasOutvotedMap();
         opened.forEach(Runnable::run);
-        if (hasOutvotedMap()) {
+        if (outvoted) {
             MapCache.forget(identity);
         }
     }

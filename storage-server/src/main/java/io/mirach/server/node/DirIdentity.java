@@ -73,6 +73,11 @@ record DirIdentity(
                         Optional.of(new Needs(level, release)));
     }
 
+    /** That of another data dir of the same node. */
+    DirIdentity ofDir(UUID other) {
+        return new DirIdentity(format, clusterId, other, node, metaGroupId, metaMembers, needs);
+    }
+
     /** Whether both are the same dir of the same cluster, whoever formed the meta group then. */
     boolean isSameAs(DirIdentity other) {
         return clusterId.equals(other.clusterId)

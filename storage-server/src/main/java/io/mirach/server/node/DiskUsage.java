@@ -1,7 +1,5 @@
 package io.mirach.server.node;
 
-import io.mirach.server.cluster.NodeHeartbeat.DirUsage;
-import io.mirach.server.store.space.Room;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.FileVisitResult;
@@ -9,78 +7,32 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
-import java.util.OptionalLong;
-import java.util.UUID;
-import java.util.function.Function;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/** Measures room and speed of this node's data dirs, now and then. Thread-safe. */
+/** Measures the space of one data dir. Blocks; confined to the thread that measures. */
 final class DiskUsage {
-    private static final Logger LOG = LoggerFactory.getLogger(DiskUsage.class);
+    private static final int LOOKS_PER_FOLDER_SIZE = 5;
 
-    private record Used(long bytes, long logBytes) {}
+    /** See {@link io.mirach.server.cluster.NodeHeartbeat.DirUsage}. */
+    record Space(long capacityBytes, long usedBytes, long logBytes, long availableBytes) {}
 
-    private final List<NodeDir> dirs;
-    private final Function<UUID, Room> room;
-    private final Function<UUID, Duration> syncTime;
-    private volatile List<DirUsage> latest = List.of();
-    // Confined to the thread that measures.
-    private final Map<UUID, Used> used = new HashMap<>();
+    private final NodeDir dir;
+    private long looks;
+    private long usedBytes;
+    private long logBytes;
 
-    /**
-     * @param room what the store of a data dir makes of it
-     * @param syncTime how long an fsync takes there
-     */
-    DiskUsage(List<NodeDir> dirs, Function<UUID, Room> room, Function<UUID, Duration> syncTime) {
-        this.dirs = List.copyOf(dirs);
-        this.room = room;
-        this.syncTime = syncTime;
+    DiskUsage(NodeDir dir) {
+        this.dir = dir;
     }
 
-    /** The last measurement. */
-    List<DirUsage> latest() {
-        return latest;
-    }
-
-    /**
-     * Measures; it blocks.
-     *
-     * @param foldersToo whether to add up the sizes of all files anew, which takes longer than the
-     *     rest
-     */
-    void measure(boolean foldersToo) {
-        List<DirUsage> measured = new ArrayList<>();
-        for (NodeDir dir : dirs) {
-            try {
-                FileStore store = Files.getFileStore(dir.path());
-                UUID id = dir.identity().orElseThrow().dirId();
-                if (foldersToo || !used.containsKey(id)) {
-                    // A data dir may be a link to where its disk is mounted.
-                    used.put(
-                            id,
-                            new Used(bytesIn(dir.path().toRealPath()), bytesIn(dir.raftPath())));
-                }
-                measured.add(
-                        new DirUsage(
-                                id,
-                                dir.path().toString(),
-                                store.getTotalSpace(),
-                                used.get(id).bytes(),
-                                OptionalLong.of(used.get(id).logBytes()),
-                                store.getUsableSpace(),
-                                room.apply(id),
-                                syncTime.apply(id).toMillis()));
-            } catch (IOException e) {
-                LOG.warn("cannot measure {}: {}", dir.path(), e.toString());
-            }
+    Space measure() throws IOException {
+        // Adding up the sizes of all files takes longer than the rest.
+        if (looks++ % LOOKS_PER_FOLDER_SIZE == 0) {
+            // A data dir may be a link to where its disk is mounted.
+            usedBytes = bytesIn(dir.path().toRealPath());
+            logBytes = bytesIn(dir.raftPath());
         }
-        latest = List.copyOf(measured);
+        FileStore store = Files.getFileStore(dir.path());
+        return new Space(store.getTotalSpace(), usedBytes, logBytes, store.getUsableSpace());
     }
 
     /** Segments of logs in which blocks lie have a second name in the store, and count there. */

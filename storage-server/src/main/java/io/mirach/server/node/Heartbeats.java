@@ -3,7 +3,6 @@ package io.mirach.server.node;
 import io.mirach.client.transport.Pulse;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
-import io.mirach.model.StorageNode;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
@@ -15,7 +14,6 @@ import io.mirach.server.cluster.ReportedReplicas;
 import io.mirach.server.maintenance.Backfills;
 import io.mirach.server.telemetry.ClusterWatch;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
@@ -34,7 +32,7 @@ final class Heartbeats {
     private static final Logger LOG = LoggerFactory.getLogger(Heartbeats.class);
 
     private static final Duration DEADLINE = Duration.ofSeconds(5);
-    private static final int BEATS_PER_FOLDER_SIZE = 5;
+
     private static final Duration LEADER_SEARCH = Duration.ofSeconds(6);
     private static final long LATE_ANSWER_MS = 2000;
 
@@ -42,9 +40,9 @@ final class Heartbeats {
     private record Answer(HeartbeatReply reply, long atNanos) {}
 
     private final NodeIdentity identity;
-    private final StorageNode self;
+
     private final HostedGroups groups;
-    private final DiskUsage usage;
+    private final DirKeeper dirs;
     private final Backfills backfills;
     private final MetaGroup meta;
     private final Supplier<ClusterImage> map;
@@ -54,20 +52,18 @@ final class Heartbeats {
     private final long run = ThreadLocalRandom.current().nextLong();
     private final AtomicBoolean underWay = new AtomicBoolean();
     private volatile Optional<Answer> lastAnswer = Optional.empty();
-    // Confined to the thread that beats.
-    private int beats;
 
     Heartbeats(
             NodeIdentity identity,
             HostedGroups groups,
-            DiskUsage usage,
+            DirKeeper dirs,
             Backfills backfills,
             MetaGroup meta,
             Supplier<ClusterImage> map) {
         this.identity = identity;
-        this.self = identity.asStorageNode();
+
         this.groups = groups;
-        this.usage = usage;
+        this.dirs = dirs;
         this.backfills = backfills;
         this.meta = meta;
         this.map = map;
@@ -122,15 +118,10 @@ final class Heartbeats {
         }
     }
 
-    /** The last measurement of the data dirs. */
-    List<NodeHeartbeat.DirUsage> usage() {
-        return usage.latest();
-    }
-
     private void tick() {
         try {
             noteLevel();
-            usage.measure(beats++ % BEATS_PER_FOLDER_SIZE == 0);
+
             NodeHeartbeat whole = whole();
             if (!reported.spare(shortened(whole), map.get().nodes().size())
                     && underWay.compareAndSet(false, true)) {
@@ -162,14 +153,19 @@ final class Heartbeats {
 
     private NodeHeartbeat whole() {
         NodeHeartbeat whole =
-                new NodeHeartbeat(self, usage.latest(), groups.reports(), backfills.progress())
+                new NodeHeartbeat(
+                                identity.asStorageNode(),
+                                dirs.usage(),
+                                groups.reports(),
+                                backfills.progress())
                         .with(
                                 new NodeHeartbeat.Run(
                                         run,
                                         groups.outvoted(),
                                         groups.awaitsMap(),
-                                        List.of(),
+                                        dirs.reports(),
                                         OptionalInt.of(NodeCapacity.maxReplicas())));
+
         watch.replicas(whole.replicas(), map.get());
         return whole;
     }

@@ -14,6 +14,7 @@ import io.mirach.raft.StateDamagedException;
 import io.mirach.raft.ratis.RatisHost;
 import io.mirach.server.chunk.ChunkStateMachine;
 import io.mirach.server.chunk.DigestOrder;
+import io.mirach.server.cluster.NodeHeartbeat;
 import io.mirach.server.maintenance.Backfills;
 import io.mirach.server.maintenance.Digests;
 import io.mirach.server.maintenance.NodeRepairs;
@@ -30,11 +31,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -61,6 +65,12 @@ final class HostedDir implements Backfills.Target, AutoCloseable {
             Function<String, CommandTimes> timesOfDir,
             PeerConnections peers) {}
 
+    private final Disk disk;
+    // Each is this dir's own, since it waits for the disk.
+    private final Executor deleting = Disk.thread("mirach-drop");
+    private final Executor looking = Disk.thread("mirach-replicas");
+    private final BoundedLook<List<NodeHeartbeat.ReplicaReport>> reports =
+            new BoundedLook<>(looking, List.of());
     private final Path path;
     private final Path raftPath;
     private final UUID id;
@@ -72,8 +82,12 @@ final class HostedDir implements Backfills.Target, AutoCloseable {
     private final RaftHost host;
     private final Optional<String> outvotedAtStart;
     private volatile boolean started;
+    private volatile CompletableFuture<Void> jobsCancelled =
+            CompletableFuture.completedFuture(null);
 
-    private HostedDir(NodeDir dir, String raftAddress, Surroundings around) throws IOException {
+    private HostedDir(Disk disk, String raftAddress, Surroundings around) throws IOException {
+        this.disk = disk;
+        NodeDir dir = disk.dir().orElseThrow();
         DirIdentity identity = dir.identity().orElseThrow();
         this.path = dir.path();
         this.raftPath = dir.raftPath();
@@ -81,10 +95,7 @@ final class HostedDir implements Backfills.Target, AutoCloseable {
         this.metaGroupId = identity.metaGroupId();
         this.around = around;
         this.times = around.timesOfDir().apply(path.toString());
-        // An operator who reads of it must know which disk it is.
-        RaftHost.FailureListener failureListener =
-                (what, cause) -> around.failureListener().failed(what + " in " + dir.path(), cause);
-        this.stores = ChunkStores.open(dir.storePath(), around.memory(), failureListener::failed);
+        this.stores = ChunkStores.open(dir.storePath(), around.memory(), disk::fail);
         stores.keepJournals(
                 () ->
                         dir.identity().orElse(identity).level() >= ClusterLevel.CHECKS_AT_APPLY
@@ -96,7 +107,7 @@ final class HostedDir implements Backfills.Target, AutoCloseable {
                             raftConfig(dir, raftAddress, around),
                             new Machines(),
                             around.leaseChannel(),
-                            failureListener,
+                            disk::fail,
                             new BackfillListener() {
                                 @Override
                                 public void replicaNeedsBackfill(
@@ -107,6 +118,7 @@ final class HostedDir implements Backfills.Target, AutoCloseable {
                                 }
                             });
         } catch (IOException | RuntimeException e) {
+            stores.abandon(e);
             stores.close();
             throw e;
         }
@@ -117,15 +129,20 @@ final class HostedDir implements Backfills.Target, AutoCloseable {
                                 why ->
                                         !machines.containsKey(metaGroupId)
                                                 || !host.lostGroups().containsKey(metaGroupId));
-        dropLeftovers();
+        try {
+            dropLeftovers();
+        } catch (RuntimeException e) {
+            abandon(e);
+            close();
+            throw e;
+        }
         started = true;
         around.backfills().watch(this);
     }
 
     /** Opens everything that lies in the dir. Blocks. */
-    static HostedDir start(NodeDir dir, String raftAddress, Surroundings around)
-            throws IOException {
-        return new HostedDir(dir, raftAddress, around);
+    static HostedDir start(Disk disk, String raftAddress, Surroundings around) throws IOException {
+        return new HostedDir(disk, raftAddress, around);
     }
 
     private static RaftHostConfig raftConfig(NodeDir dir, String raftAddress, Surroundings around)
@@ -228,6 +245,19 @@ final class HostedDir implements Backfills.Target, AutoCloseable {
         return Optional.ofNullable(host.outvotedGroups().get(metaGroupId));
     }
 
+    Executor deleting() {
+        return deleting;
+    }
+
+    /** For {@link ReplicatedLog#status}, which lists files. */
+    Executor looking() {
+        return looking;
+    }
+
+    BoundedLook<List<NodeHeartbeat.ReplicaReport>> reports() {
+        return reports;
+    }
+
     RaftHost host() {
         return host;
     }
@@ -324,9 +354,26 @@ final class HostedDir implements Backfills.Target, AutoCloseable {
         }
     }
 
+    /** The disk has failed: nothing is answered or stored from now on. Never blocks. */
+    void abandon(Throwable cause) {
+        host.abandon(cause);
+        stores.abandon(cause);
+        jobsCancelled = disk.whenResponsive(stores::cancelJobs);
+    }
+
+    /** Ends what the node does for this dir, before it is closed. Never blocks. */
+    void release() {
+        around.repairs().drop(id);
+    }
+
+    /** Blocks as long as the disk hangs. */
     @Override
     public void close() {
-        host.close();
-        stores.close();
+        try {
+            host.close();
+        } finally {
+            jobsCancelled.join();
+            stores.close();
+        }
     }
 }

@@ -24,10 +24,7 @@ import io.mirach.server.maintenance.NodeRepairs;
 import io.mirach.server.maintenance.Repairs;
 import io.mirach.server.metadata.MetaReply;
 import io.mirach.server.store.space.Room;
-import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -35,63 +32,45 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
+import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** All Raft groups that this node's data dirs hold. Thread-safe. */
-public final class HostedGroups implements AutoCloseable {
+/** All Raft groups that this node's serving data dirs hold. Thread-safe. */
+public final class HostedGroups {
     private static final Logger LOG = LoggerFactory.getLogger(HostedGroups.class);
 
     private final UUID metaGroupId;
-    private final Map<UUID, HostedDir> dirs;
+    private final Map<UUID, HostedDir> dirs = new ConcurrentHashMap<>();
     private final ChunkService chunks;
     private final NodeRepairs repairs;
     private final LayerReaper reaper;
-    private final Executor disk;
+
     // Which Raft group is which, as far as this node knows. Guarded by this.
     private final ServedByMap servedByMap = new ServedByMap();
 
-    private HostedGroups(
-            UUID metaGroupId,
-            Map<UUID, HostedDir> dirs,
-            ChunkService chunks,
-            NodeRepairs repairs,
-            LayerReaper reaper,
-            Executor disk) {
+    // Guarded by this.
+    private Optional<ClusterImage> map = Optional.empty();
+    private Optional<ClusterImage> addresses = Optional.empty();
+
+    HostedGroups(UUID metaGroupId, ChunkService chunks, NodeRepairs repairs, LayerReaper reaper) {
         this.metaGroupId = metaGroupId;
-        this.dirs = dirs;
         this.chunks = chunks;
         this.repairs = repairs;
         this.reaper = reaper;
-        this.disk = disk;
     }
 
-    /**
-     * Opens all data dirs; closes them again if one fails. Blocks.
-     *
-     * @param disk where groups' data is deleted; may block
-     */
-    static HostedGroups start(
-            List<NodeDir> nodeDirs,
-            HostedDir.Surroundings around,
-            ChunkService chunks,
-            LayerReaper reaper,
-            Executor disk)
-            throws IOException {
-        Map<UUID, HostedDir> dirs = new LinkedHashMap<>();
-        try {
-            for (int i = 0; i < nodeDirs.size(); i++) {
-                HostedDir dir =
-                        HostedDir.start(nodeDirs.get(i), around.config().raftAddressOf(i), around);
-                dirs.put(dir.id(), dir);
-            }
-        } catch (IOException | RuntimeException e) {
-            dirs.values().forEach(HostedDir::close);
-            throw e;
-        }
-        UUID metaGroupId = nodeDirs.get(0).identity().orElseThrow().metaGroupId();
-        return new HostedGroups(metaGroupId, dirs, chunks, around.repairs(), reaper, disk);
+    /** A data dir begins to serve. */
+    synchronized void add(HostedDir dir) {
+        dirs.put(dir.id(), dir);
+        addresses.ifPresent(this::reach);
+        serveWhatMayBe();
+    }
+
+    /** A data dir gets no more requests. */
+    synchronized void withdraw(HostedDir dir) {
+        dirs.remove(dir.id());
+        chunks.stopIf((dataDir, id, machine) -> dataDir.equals(dir.id()));
     }
 
     /** This node's replica of the meta group; of two, the one that leads. */
@@ -107,7 +86,8 @@ public final class HostedGroups implements AutoCloseable {
     }
 
     /** Where the other data dirs of the cluster are. */
-    void reach(ClusterImage image) {
+    synchronized void reach(ClusterImage image) {
+        addresses = Optional.of(image);
         for (StorageNode node : image.nodes().values()) {
             for (DataDir dir : node.dataDirs()) {
                 Peer peer = new Peer(dir.id(), dir.raftAddress());
@@ -122,39 +102,37 @@ public final class HostedGroups implements AutoCloseable {
         return dir == null ? Room.AMPLE : dir.room();
     }
 
-    /** How long an fsync takes in a data dir; zero if it is not known. Never blocks. */
-    Duration syncTime(UUID dataDir) {
-        HostedDir dir = dirs.get(dataDir);
-        return dir == null ? Duration.ZERO : dir.host().syncTime();
+    /**
+     * Every replica here, for heartbeats and metrics. Those of a dir that hangs are as last seen.
+     */
+    public List<NodeHeartbeat.ReplicaReport> reports() {
+        List<CompletableFuture<List<NodeHeartbeat.ReplicaReport>>> asked =
+                dirs.values().stream().map(dir -> dir.reports().at(() -> reports(dir))).toList();
+        return asked.stream().flatMap(answer -> answer.join().stream()).toList();
     }
 
-    /** Every replica here, for heartbeats and metrics. */
-    public List<NodeHeartbeat.ReplicaReport> reports() {
+    private List<NodeHeartbeat.ReplicaReport> reports(HostedDir dir) {
         List<NodeHeartbeat.ReplicaReport> reports = new ArrayList<>();
-        for (HostedDir dir : dirs.values()) {
-            for (UUID group : dir.host().groups()) {
-                dir.host()
-                        .log(group)
-                        .ifPresent(
-                                log ->
-                                        reports.add(
-                                                NodeHeartbeat.ReplicaReport.of(
-                                                                dir.id(), log.status())
-                                                        .with(repairs.of(dir.id()).damageOf(group))
-                                                        .withUnmerged(
-                                                                log.leads()
-                                                                        ? reaper.waitingBytes(group)
-                                                                        : 0)));
-            }
+        for (UUID group : dir.host().groups()) {
             dir.host()
-                    .lostGroups()
-                    .forEach(
-                            (group, because) ->
+                    .log(group)
+                    .ifPresent(
+                            log ->
                                     reports.add(
-                                            NodeHeartbeat.ReplicaReport.lost(
-                                                            dir.id(), group, because)
-                                                    .with(damageOfLost(dir, group, because))));
+                                            NodeHeartbeat.ReplicaReport.of(dir.id(), log.status())
+                                                    .with(repairs.of(dir.id()).damageOf(group))
+                                                    .withUnmerged(
+                                                            log.leads()
+                                                                    ? reaper.waitingBytes(group)
+                                                                    : 0)));
         }
+        dir.host()
+                .lostGroups()
+                .forEach(
+                        (group, because) ->
+                                reports.add(
+                                        NodeHeartbeat.ReplicaReport.lost(dir.id(), group, because)
+                                                .with(damageOfLost(dir, group, because))));
         return reports;
     }
 
@@ -290,9 +268,15 @@ public final class HostedGroups implements AutoCloseable {
 
     /** Offers what the map says of the groups here to block requests, and nothing else. */
     public synchronized void serve(ClusterImage image) {
+        map = Optional.of(image);
         if (servedByMap.learned(image)) {
             serveWhatMayBe();
         }
+    }
+
+    /** Empty while the map here may be from before this process started. */
+    synchronized Optional<ClusterImage> currentMap() {
+        return map.filter(image -> image.version() > 0 && !servedByMap.awaitsMap());
     }
 
     /** Whether nothing is served, since the map here may be too old. */
@@ -369,7 +353,7 @@ public final class HostedGroups implements AutoCloseable {
                             repairs.of(dir.id()).forget(raftGroupId);
                             dir.drop(raftGroupId);
                         },
-                        disk);
+                        dir.deleting());
     }
 
     /** Another data dir of this node may serve the group by now. */
@@ -393,7 +377,15 @@ public final class HostedGroups implements AutoCloseable {
         List<CompletableFuture<Void>> handed = new ArrayList<>();
         for (HostedDir dir : dirs.values()) {
             for (UUID group : dir.host().groups()) {
-                dir.host().log(group).ifPresent(log -> handed.add(handOver(log)));
+                dir.host()
+                        .log(group)
+                        .ifPresent(
+                                log ->
+                                        handed.add(
+                                                CompletableFuture.completedFuture(log)
+                                                        .thenComposeAsync(
+                                                                HostedGroups::handOver,
+                                                                dir.looking())));
             }
         }
         return CompletableFuture.allOf(handed.toArray(CompletableFuture[]::new));
@@ -431,13 +423,8 @@ public final class HostedGroups implements AutoCloseable {
         HostedDir dir = dirs.get(dataDir);
         if (dir == null) {
             throw new MirachException(
-                    ErrorCode.NO_SUCH_NODE, "this node has no data dir " + dataDir);
+                    ErrorCode.NO_SUCH_NODE, "this node serves no data dir " + dataDir);
         }
         return dir;
-    }
-
-    @Override
-    public void close() {
-        dirs.values().forEach(HostedDir::close);
     }
 }

@@ -2,14 +2,19 @@ package io.mirach.server.node;
 
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
+import io.mirach.model.StorageNode;
 import io.mirach.protocol.Json;
 import io.mirach.server.cluster.ClusterMap;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -18,8 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the newest cluster map on disk, so that a node that starts knows the others and its groups
- * before it has heard from anyone. Only a hint: not synced, and left out if it cannot be read.
+ * Keeps the newest cluster map in each data dir, so that a node that starts knows the others and
+ * its groups before it has heard from anyone. Only a hint: not synced, and left out if it cannot be
+ * read.
  */
 final class MapCache {
     private static final Logger LOG = LoggerFactory.getLogger(MapCache.class);
@@ -28,32 +34,32 @@ final class MapCache {
     private static final String TOPOLOGY = "topology.json";
     private static final long WRITE_PAUSE_MS = 500;
 
-    private final Path file;
+    private final NodeIdentity identity;
+    private final String name;
     private final ScheduledExecutorService thread;
     private final AtomicReference<ClusterImage> unwritten = new AtomicReference<>();
+    // Not in the tasks: they pile up before a disk that hangs.
+    private volatile byte[] content;
 
-    /**
-     * @param thread where the file is written; may block on the disk
-     */
-    private MapCache(Path file, ScheduledExecutorService thread) {
-        this.file = file;
+    private MapCache(NodeIdentity identity, String name, ScheduledExecutorService thread) {
+        this.identity = identity;
+        this.name = name;
         this.thread = thread;
     }
 
     /** The map that a node begins with. Newer ones are kept from now on. */
     static ClusterMap open(NodeIdentity identity, MemberThreads threads) {
-        UUID clusterId = identity.membership().orElseThrow().clusterId();
+
         // Two names: older releases would take a topology for a map without volumes.
-        MapCache whole = new MapCache(identity.firstDir().path().resolve(WHOLE), threads.node);
-        MapCache topology =
-                new MapCache(identity.firstDir().path().resolve(TOPOLOGY), threads.node);
-        Optional<ClusterImage> kept = topology.read(clusterId);
+        MapCache whole = new MapCache(identity, WHOLE, threads.node);
+        MapCache topology = new MapCache(identity, TOPOLOGY, threads.node);
+        Optional<ClusterImage> kept = newest(identity, TOPOLOGY);
         if (kept.isPresent() && identity.level() >= ClusterLevel.MAP_IN_PARTS) {
-            delete(whole.file);
+            delete(identity, WHOLE);
         }
         ClusterMap map =
                 new ClusterMap(
-                        whole.read(clusterId).orElseGet(identity::bootstrapImage), threads.map);
+                        newest(identity, WHOLE).orElseGet(identity::bootstrapImage), threads.map);
         kept.ifPresent(map::publishTopology);
         map.onTopology(image -> topology.keep(image.topology()));
         map.onImage(
@@ -67,8 +73,34 @@ final class MapCache {
 
     /** What a stopped node has kept may have a higher version than the map that counts. */
     static void forget(NodeIdentity identity) {
-        delete(identity.firstDir().path().resolve(WHOLE));
-        delete(identity.firstDir().path().resolve(TOPOLOGY));
+        delete(identity, WHOLE);
+        delete(identity, TOPOLOGY);
+    }
+
+    /** A node as the kept map has it. Blocks. */
+    static Optional<StorageNode> keptNode(NodeIdentity identity, String node) {
+        return newest(identity, TOPOLOGY)
+                .or(() -> newest(identity, WHOLE))
+                .map(image -> image.nodes().get(node));
+    }
+
+    private static Optional<ClusterImage> newest(NodeIdentity identity, String name) {
+        UUID clusterId = identity.clusterId().orElseThrow();
+        List<ClusterImage> kept = new CopyOnWriteArrayList<>();
+        Disks.awaitEach(
+                identity.disks().sound(),
+                disk ->
+                        disk.run(
+                                () ->
+                                        read(disk.path().resolve(name), clusterId)
+                                                .ifPresent(kept::add)));
+        return kept.stream().max(Comparator.comparingLong(ClusterImage::version));
+    }
+
+    private static void delete(NodeIdentity identity, String name) {
+        Disks.awaitEach(
+                identity.disks().sound(),
+                disk -> disk.run(() -> delete(disk.path().resolve(name))));
     }
 
     private static void delete(Path file) {
@@ -79,7 +111,7 @@ final class MapCache {
         }
     }
 
-    private Optional<ClusterImage> read(UUID clusterId) {
+    private static Optional<ClusterImage> read(Path file, UUID clusterId) {
         if (!Files.exists(file)) {
             return Optional.empty();
         }
@@ -97,18 +129,28 @@ final class MapCache {
     private void keep(ClusterImage image) {
         if (image.version() > 0 && unwritten.getAndSet(image) == null) {
             try {
-                thread.schedule(this::write, WRITE_PAUSE_MS, TimeUnit.MILLISECONDS);
+                thread.schedule(this::writeAll, WRITE_PAUSE_MS, TimeUnit.MILLISECONDS);
             } catch (RejectedExecutionException stopping) {
                 LOG.debug("map version {} comes at the end", image.version());
             }
         }
     }
 
-    private void write() {
-        ClusterImage image = unwritten.getAndSet(null);
+    private void writeAll() {
+        try {
+            content = Json.mapper().writeValueAsBytes(unwritten.getAndSet(null));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        for (Disk disk : identity.disks().sound()) {
+            disk.use("The map cannot be kept", dir -> write(dir.path().resolve(name)));
+        }
+    }
+
+    private void write(Path file) {
         try {
             Path fresh = file.resolveSibling(file.getFileName() + ".new");
-            Files.write(fresh, Json.mapper().writeValueAsBytes(image));
+            Files.write(fresh, content);
             Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
             LOG.warn("cannot keep the cluster map in {}: {}", file, e.toString());

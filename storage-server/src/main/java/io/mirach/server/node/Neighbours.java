@@ -67,7 +67,7 @@ final class Neighbours {
             try {
                 NodeView node =
                         new AdminClient(List.of(endpoint), credentials, TIMEOUT, TIMEOUT).node();
-                if (node.initialised() && node.clusterId().equals(Optional.of(clusterId))) {
+                if (node.clusterId().equals(Optional.of(clusterId))) {
                     addresses.told(node.asNode(UUID::randomUUID));
                 }
             } catch (MirachException notThere) {

@@ -51,7 +51,7 @@ public record NodeConfig(
         SecurityConfig security) {
     public static final int DEFAULT_EVENT_LOOPS = 2;
     public static final Duration DEFAULT_TRASH_KEEP = Duration.ofDays(7);
-    private static final int MAX_DATA_DIRS = 64;
+    static final int MAX_DATA_DIRS = 64;
     private static final Duration MIN_ATTACHMENT_TERM = Duration.ofSeconds(1);
     private static final Duration MAX_ATTACHMENT_TERM = Duration.ofHours(1);
     private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9][a-zA-Z0-9._-]{0,62}");
@@ -285,7 +285,7 @@ public record NodeConfig(
     }
 
     /** The Raft address of a data dir, {@code host:port}. */
-    public String raftAddressOf(int dirIndex) {
-        return new NodeAddress(raftAddress.host(), raftAddress.port() + dirIndex).toString();
+    public String raftAddressOf(int portOffset) {
+        return new NodeAddress(raftAddress.host(), raftAddress.port() + portOffset).toString();
     }
 }

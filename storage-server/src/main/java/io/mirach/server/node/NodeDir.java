@@ -8,10 +8,12 @@ import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
 import io.mirach.raft.DurableFiles;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermission;
@@ -20,6 +22,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,6 +33,7 @@ import org.slf4j.LoggerFactory;
  * <pre>
  * mirach-dir.json    who it is; missing until the node is initialised
  * secured            empty; says that the node must not serve without its state-dir
+ * disks.json         all data dirs of the node, from level 4 on
  * lock
  * raft/              logs
  * store/             RocksDB
@@ -145,6 +149,9 @@ public final class NodeDir implements AutoCloseable {
         DirIdentity read;
         try {
             JsonNode tree = Json.mapper().readTree(Files.readAllBytes(file));
+            if (!tree.isObject()) {
+                throw new IOException(file + " is damaged");
+            }
             requireReadable(file, tree);
             read = Json.mapper().treeToValue(tree, DirIdentity.class);
         } catch (JsonProcessingException e) {
@@ -202,11 +209,50 @@ public final class NodeDir implements AutoCloseable {
                     if (files.findAny().isPresent()) {
                         throw new MirachException(
                                         ErrorCode.CONFLICT,
-                                        "data dir " + path + " holds data but no " + IDENTITY_FILE)
+                                        "data dir " + path + " holds data but no " + IDENTITY_FILE,
+                                        new IOException(IDENTITY_FILE + " is gone"))
                                 .withRemedy("name an empty folder under data-dirs");
                     }
                 }
             }
+        }
+    }
+
+    /** Who lies in a folder, without locking it; empty if that cannot be read. */
+    static Optional<UUID> idAt(Path path) {
+        try {
+            return Optional.of(readId(path));
+        } catch (IOException e) {
+            return Optional.empty();
+        }
+    }
+
+    private static UUID readId(Path path) throws IOException {
+        Path file = path.resolve(IDENTITY_FILE);
+        try {
+            return UUID.fromString(
+                    Json.mapper().readTree(Files.readAllBytes(file)).path("dirId").asText());
+        } catch (NoSuchFileException e) {
+            throw new IOException(file + " is gone");
+        } catch (IllegalArgumentException e) {
+            throw new IOException(file + " is damaged", e);
+        }
+    }
+
+    /** Fails unless this dir is still at its path, and its disk takes a write. */
+    void probe() throws IOException {
+        if (!readId(path).equals(identity.orElseThrow().dirId())) {
+            throw new IOException("another data dir is at " + path);
+        }
+        lock.write(ByteBuffer.allocate(1), 0);
+        lock.force(false);
+    }
+
+    /** Whether a folder has nothing but what a new file system has, or {@link #open} leaves. */
+    static boolean isBlank(Path path) throws IOException {
+        Set<String> harmless = Set.of("lost+found", LOCK_FILE, "raft", "store");
+        try (Stream<Path> entries = Files.list(path)) {
+            return entries.allMatch(each -> harmless.contains(each.getFileName().toString()));
         }
     }
 
@@ -224,11 +270,6 @@ public final class NodeDir implements AutoCloseable {
 
     Optional<DirIdentity> identity() {
         return identity;
-    }
-
-    /** Whether another folder with an identity lies at the path by now: a disk that was mounted. */
-    synchronized boolean isCovered() {
-        return identity.isEmpty() && Files.exists(path.resolve(IDENTITY_FILE));
     }
 
     /** Makes the dir a member of a cluster, or raises its level; durably. */

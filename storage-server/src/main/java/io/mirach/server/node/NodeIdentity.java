@@ -14,21 +14,22 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
-import java.nio.file.FileStore;
-import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's data dirs as a whole, and whether they belong to a cluster: they do once each of them
- * has its identity. A node of which some have none, and others do, has lost disks, or was cut off
- * when it was initialised; it takes no part until it is initialised anew. Thread-safe.
+ * This node's data dirs as a whole, and the cluster that they belong to. The node is a member as
+ * soon as one sound dir has an identity. Thread-safe.
  */
 final class NodeIdentity implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeIdentity.class);
@@ -36,13 +37,15 @@ final class NodeIdentity implements AutoCloseable {
     private static final long STARTED_AT_MS = ManagementFactory.getRuntimeMXBean().getStartTime();
 
     private final NodeConfig config;
-    private final List<NodeDir> dirs;
+    private final Disks disks;
+    private final AtomicInteger noted = new AtomicInteger();
+    private final AtomicInteger required = new AtomicInteger();
+    private volatile Optional<DirIdentity> membership = Optional.empty();
     private volatile boolean secured;
 
-    private NodeIdentity(NodeConfig config, List<NodeDir> dirs) {
+    private NodeIdentity(NodeConfig config) {
         this.config = config;
-        this.dirs = dirs;
-        this.secured = dirs.stream().anyMatch(NodeDir::isSecured);
+        this.disks = new Disks(config);
     }
 
     private static String version() {
@@ -50,22 +53,58 @@ final class NodeIdentity implements AutoCloseable {
         return built == null ? "development" : built;
     }
 
-    /** Opens and locks all data dirs, and checks that they belong together. */
-    static NodeIdentity open(NodeConfig config) {
-        List<NodeDir> dirs = new ArrayList<>();
+    /**
+     * Opens and locks the data dirs, and checks that they belong together. Those that cannot be
+     * opened are left out, if another one makes this node a member. Blocks.
+     */
+    static NodeIdentity open(NodeConfig config) throws IOException {
+        NodeIdentity identity = new NodeIdentity(config);
         try {
-            config.dataDirs().forEach(path -> dirs.add(NodeDir.open(path, config.name())));
-            NodeIdentity identity = new NodeIdentity(config, List.copyOf(dirs));
-            identity.requireOneCluster();
+            identity.read();
             return identity;
-        } catch (RuntimeException e) {
-            dirs.forEach(NodeDir::close);
+        } catch (IOException | RuntimeException e) {
+            identity.close();
             throw e;
         }
     }
 
-    private void requireOneCluster() {
-        List<NodeDir> known = dirs.stream().filter(dir -> dir.identity().isPresent()).toList();
+    private void read() throws IOException {
+        disks.open();
+        Disks.awaitEach(
+                disks.sound(),
+                disk ->
+                        disk.use(
+                                "It cannot be read",
+                                dir -> {
+                                    if (dir.isSecured()) {
+                                        secured = true;
+                                    }
+                                }));
+        List<NodeDir> known = dirs();
+        for (Disk disk : disks.all()) {
+            Optional<DiskFault> fault = disk.fault();
+            if (fault.isPresent() && (known.isEmpty() || fault.get().isMistake())) {
+                fault.get().raise();
+            }
+        }
+        if (known.isEmpty()) {
+            return;
+        }
+        requireTogether(known);
+        membership = known.get(0).identity();
+        known.forEach(
+                dir -> required.accumulateAndGet(dir.identity().orElseThrow().level(), Math::max));
+        if (disks.roster().version() == 0) {
+            disks.guessRoster(
+                    MapCache.keptNode(this, config.name())
+                            .map(StorageNode::dataDirs)
+                            .orElse(List.of()));
+        }
+        noteLevel();
+    }
+
+    private static void requireTogether(List<NodeDir> known) {
+        Map<UUID, Path> paths = new HashMap<>();
         for (NodeDir dir : known) {
             if (!clusterId(dir).equals(clusterId(known.get(0)))) {
                 throw new MirachException(
@@ -76,27 +115,26 @@ final class NodeIdentity implements AutoCloseable {
                                 + dir.path()
                                 + " belong to different clusters");
             }
-        }
-        if (!known.isEmpty() && known.size() < dirs.size()) {
-            LOG.error(
-                    "Data dirs {} are empty, and the others belong to cluster {}: this node takes no"
-                            + " part in it. If the disks are not mounted, mount them, and it takes"
-                            + " part; if they were lost: mirach node add {} --replace",
-                    dirs.stream()
-                            .filter(dir -> dir.identity().isEmpty())
-                            .map(NodeDir::path)
-                            .toList(),
-                    clusterId(known.get(0)),
-                    config.httpAddress());
+            Path twin = paths.put(dir.identity().orElseThrow().dirId(), dir.path());
+            if (twin != null) {
+                throw new MirachException(
+                                ErrorCode.CONFLICT,
+                                "data dirs "
+                                        + twin
+                                        + " and "
+                                        + dir.path()
+                                        + " are copies of one disk")
+                        .withRemedy("name only the newer one under data-dirs");
+            }
         }
     }
 
-    /**
-     * Whether a disk was mounted over an empty data dir after that was opened, as after a power
-     * cut.
-     */
+    /** Whether a node that found only empty folders has had a disk mounted over one of them. */
     boolean hasNewDisks() {
-        return dirs.stream().anyMatch(NodeDir::isCovered);
+        return membership.isEmpty()
+                && disks.all().stream()
+                        .anyMatch(
+                                disk -> disk.sight().id().isPresent() && disk.identity().isEmpty());
     }
 
     private static UUID clusterId(NodeDir dir) {
@@ -105,10 +143,7 @@ final class NodeIdentity implements AutoCloseable {
 
     /** That of its data dirs; empty if none belongs to any. */
     Optional<UUID> clusterId() {
-        return dirs.stream()
-                .flatMap(dir -> dir.identity().stream())
-                .map(DirIdentity::clusterId)
-                .findFirst();
+        return membership.map(DirIdentity::clusterId);
     }
 
     /** Whether it has been in a secured cluster. Then losing its state-dir must not open it. */
@@ -116,90 +151,169 @@ final class NodeIdentity implements AutoCloseable {
         return secured;
     }
 
-    /** Blocks. */
+    /** Blocks if that is news. */
     void markSecured() {
-        secured = true;
-        for (NodeDir dir : dirs) {
-            try {
-                dir.markSecured();
-            } catch (IOException e) {
-                LOG.error(
-                        "Data dir {} cannot note that its cluster is secured: {}",
-                        dir.path(),
-                        e.toString());
-            }
+        if (!secured) {
+            secured = true;
+            Disks.awaitEach(disks.sound(), this::update);
         }
     }
 
+    /** Has a data dir note the node's level, its roster, and whether it is secured. */
+    CompletableFuture<Void> update(Disk disk) {
+        return disk.use(
+                "Its identity cannot be written",
+                dir -> {
+                    DirIdentity known = dir.identity().orElseThrow();
+                    int level = required.get();
+                    if (known.level() < level) {
+                        dir.initialise(known.raised(level, VERSION));
+                        LOG.info(
+                                "data dir {} needs a release of level {} from now on",
+                                dir.path(),
+                                level);
+                    }
+                    if (secured) {
+                        dir.markSecured();
+                    }
+                    disks.writeRoster(dir);
+                    noteLevel();
+                });
+    }
+
+    /** Whether a data dir lacks the level or the roster. */
+    boolean isBehind(Disk disk) {
+        return disk.dir()
+                .filter(
+                        dir ->
+                                dir.identity().orElseThrow().level() < required.get()
+                                        || disks.lacksRoster(dir))
+                .isPresent();
+    }
+
+    Disks disks() {
+        return disks;
+    }
+
+    /** The sound ones that have an identity. */
     List<NodeDir> dirs() {
-        return dirs;
+        return disks.sound().stream().flatMap(disk -> disk.dir().stream()).toList();
     }
 
-    NodeDir firstDir() {
-        return dirs.get(0);
+    /** Where a node keeps the plan of the cluster that it forms. */
+    NodeDir planDir() {
+        return disks.all().stream().flatMap(disk -> disk.dir().stream()).findFirst().orElseThrow();
     }
 
-    /** Who the first data dir is; empty until all are initialised. */
+    /** Who one of the data dirs is; empty until the node is initialised. */
     Optional<DirIdentity> membership() {
-        return dirs.stream().allMatch(dir -> dir.identity().isPresent())
-                ? firstDir().identity()
-                : Optional.empty();
+        return membership;
     }
 
-    /** Whether this node is one of the meta group's first members. */
-    boolean isMetaMember() {
-        UUID first = membership().orElseThrow().dirId();
-        return membership().orElseThrow().metaMembers().stream()
-                .anyMatch(member -> member.dataDir().equals(first));
+    /** The data dir here that is among the meta group's first members. */
+    Optional<UUID> firstMetaDir() {
+        return membership.orElseThrow().metaMembers().stream()
+                .map(MetaMember::dataDir)
+                .filter(disks.roster()::lists)
+                .findFirst();
     }
 
     /** The same request again changes nothing; ALREADY_INITIALISED if another one was before. */
     synchronized void initialise(NodeInitRequest request) {
         int level = request.level().orElse(0);
         requireAble(level);
-        if (request.dataDirIds().size() != dirs.size()) {
+        List<Disks.Place> places = disks.places();
+        if (request.dataDirIds().size() != places.size()) {
             throw new MirachException(
                     ErrorCode.INVALID_ARGUMENT,
                     "node '"
                             + config.name()
                             + "' has "
-                            + dirs.size()
+                            + places.size()
                             + " data dirs, and "
                             + request.dataDirIds().size()
                             + " ids are given");
         }
-        for (int i = 0; i < dirs.size(); i++) {
-            requireNewOr(identityOf(request, i), dirs.get(i));
+        List<DirRoster.Entry> entries = new ArrayList<>();
+        for (int i = 0; i < places.size(); i++) {
+            requireNewOr(identityOf(request, i), places.get(i));
+            entries.add(
+                    new DirRoster.Entry(
+                            request.dataDirIds().get(i), places.get(i).portOffset(), "", ""));
         }
-        for (int i = 0; i < dirs.size(); i++) {
-            if (dirs.get(i).identity().isEmpty()) {
-                dirs.get(i).initialise(identityOf(request, i).raised(level, VERSION));
+        required.accumulateAndGet(level, Math::max);
+        for (int i = 0; i < places.size(); i++) {
+            if (places.get(i).isVacant()) {
+                give(places.get(i).disk().orElseThrow(), identityOf(request, i));
             }
         }
-        raise(level);
-        if (secured) {
-            markSecured();
+        // A node that knows its dirs learns of new ones from the map.
+        disks.change(roster -> roster.version() == 0 ? DirRoster.of(entries) : roster);
+        Disks.awaitEach(disks.sound(), this::update);
+        membership = membership.or(() -> dirs().get(0).identity());
+    }
+
+    /** Gives an empty folder its identity. Blocks. */
+    void give(Disk disk, DirIdentity given) {
+        await(
+                disk,
+                disk.run(
+                                () -> {
+                                    // A member leaves the folders unlocked that it does not use.
+                                    Optional<NodeDir> held = disk.dir();
+                                    NodeDir dir =
+                                            held.orElseGet(
+                                                    () -> NodeDir.open(disk.path(), config.name()));
+                                    try {
+                                        if (NodeDir.idAt(disk.path()).isPresent()) {
+                                            throw new MirachException(
+                                                    ErrorCode.CONFLICT,
+                                                    "a data dir was just mounted at "
+                                                            + disk.path());
+                                        }
+                                        dir.initialise(given.raised(required.get(), VERSION));
+                                    } finally {
+                                        if (held.isEmpty()) {
+                                            dir.close();
+                                        }
+                                    }
+                                })
+                        .thenCompose(written -> disk.look()));
+    }
+
+    /** Waits for work on a disk; fails with MirachException. */
+    static void await(Disk disk, CompletableFuture<Void> work) {
+        try {
+            work.join();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof MirachException known
+                    ? known
+                    : new MirachException(
+                            ErrorCode.INVALID_CONFIG,
+                            "cannot use data dir " + disk.path() + ": " + e.getCause(),
+                            e);
         }
     }
 
-    /** The level that all data dirs ask of a release. They belong to a cluster. */
+    /** The level that all sound data dirs ask of a release. Others take it before they serve. */
     int level() {
-        return dirs.stream()
+        return noted.get();
+    }
+
+    private void noteLevel() {
+        dirs().stream()
                 .mapToInt(dir -> dir.identity().orElseThrow().level())
                 .min()
-                .orElseThrow();
+                .ifPresent(level -> noted.accumulateAndGet(level, Math::max));
     }
 
-    /** Keeps releases below a level out of all data dirs, for good. Blocks if that is news. */
-    synchronized void raise(int level) {
+    /** Begins to keep releases below a level out of all data dirs, for good. Never blocks. */
+    void raise(int level) {
         requireAble(level);
-        for (NodeDir dir : dirs) {
-            DirIdentity known = dir.identity().orElseThrow();
-            if (known.level() < level) {
-                dir.initialise(known.raised(level, VERSION));
-                LOG.info("data dir {} needs a release of level {} from now on", dir.path(), level);
-            }
+        if (required.getAndAccumulate(level, Math::max) < level) {
+            disks.sound().forEach(this::update);
         }
+        noteLevel();
     }
 
     private void requireAble(int level) {
@@ -226,13 +340,13 @@ final class NodeIdentity implements AutoCloseable {
                 request.metaMembers());
     }
 
-    private void requireNewOr(DirIdentity given, NodeDir dir) {
-        DirIdentity known = dir.identity().orElse(given);
+    private void requireNewOr(DirIdentity given, Disks.Place place) {
+        DirIdentity known = membership.orElse(given).ofDir(place.id().orElse(given.dirId()));
         if (!known.isSameAs(given)) {
             throw new MirachException(
                     ErrorCode.ALREADY_INITIALISED,
                     "data dir "
-                            + dir.path()
+                            + place.path()
                             + " of node '"
                             + config.name()
                             + "' belongs to cluster "
@@ -241,14 +355,12 @@ final class NodeIdentity implements AutoCloseable {
     }
 
     NodeView view() {
-        List<DataDirView> views = new ArrayList<>();
-        for (int i = 0; i < dirs.size(); i++) {
-            views.add(view(dirs.get(i), config.raftAddressOf(i)));
-        }
+        List<DataDirView> views = disks.places().stream().map(this::view).toList();
         return new NodeView(
                         config.name(),
                         VERSION,
-                        membership().isPresent(),
+                        membership.isPresent()
+                                && views.stream().allMatch(dir -> dir.id().isPresent()),
                         clusterId(),
                         config.nativeAddress().toString(),
                         config.httpAddress().toString(),
@@ -260,32 +372,25 @@ final class NodeIdentity implements AutoCloseable {
                 .withMaxReplicas(NodeCapacity.maxReplicas());
     }
 
-    private DataDirView view(NodeDir dir, String raftAddress) {
-        try {
-            FileStore store = Files.getFileStore(dir.path());
-            return new DataDirView(
-                    dir.identity().map(DirIdentity::dirId),
-                    dir.path().toString(),
-                    raftAddress,
-                    store.getTotalSpace(),
-                    store.getUsableSpace());
-        } catch (IOException e) {
-            throw new MirachException(
-                    ErrorCode.INTERNAL, "cannot read data dir " + dir.path() + ": " + e, e);
-        }
+    private DataDirView view(Disks.Place place) {
+        Disk.Sight sight = place.disk().map(Disk::sight).orElse(Disk.Sight.NOTHING);
+        return new DataDirView(
+                place.id(),
+                place.path(),
+                config.raftAddressOf(place.portOffset()),
+                sight.capacityBytes(),
+                sight.availableBytes());
+    }
+
+    DataDir asDataDir(DirRoster.Entry dir) {
+        return new DataDir(dir.id(), config.raftAddressOf(dir.portOffset()));
     }
 
     /** As the cluster map describes this node. */
     StorageNode asStorageNode() {
-        List<DataDir> ids = new ArrayList<>();
-        for (int i = 0; i < dirs.size(); i++) {
-            ids.add(
-                    new DataDir(
-                            dirs.get(i).identity().orElseThrow().dirId(), config.raftAddressOf(i)));
-        }
         return new StorageNode(
                 config.name(),
-                ids,
+                disks.roster().dirs().stream().map(this::asDataDir).toList(),
                 config.nativeAddress().toString(),
                 config.httpAddress().toString(),
                 config.zone(),
@@ -325,6 +430,6 @@ final class NodeIdentity implements AutoCloseable {
 
     @Override
     public void close() {
-        dirs.forEach(NodeDir::close);
+        disks.close();
     }
 }

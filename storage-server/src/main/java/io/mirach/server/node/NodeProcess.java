@@ -4,6 +4,7 @@ import io.mirach.admin.ClusterView;
 import io.mirach.admin.NodeInitRequest;
 import io.mirach.admin.NodeView;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.DataDir;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.raft.RaftHost;
@@ -79,7 +80,7 @@ public final class NodeProcess implements AutoCloseable, NodeControl {
                                         security,
                                         new ClusterInit(
                                                 this,
-                                                identity.firstDir(),
+                                                identity::planDir,
                                                 new Membership(),
                                                 security.credentials()),
                                         this::takePart),
@@ -101,7 +102,7 @@ public final class NodeProcess implements AutoCloseable, NodeControl {
                                         + " mounted"));
     }
 
-    /** Whether a data dir that was empty at the start holds data by now: see NodeIdentity. */
+    /** See {@link NodeIdentity#hasNewDisks}. */
     boolean hasNewDisks() {
         return identity.hasNewDisks();
     }
@@ -130,6 +131,16 @@ public final class NodeProcess implements AutoCloseable, NodeControl {
             member.get().createMetaReplica();
         }
         return identity.view();
+    }
+
+    @Override
+    public DataDir prepareDir(String path) {
+        return member.orElseThrow(
+                        () ->
+                                new MirachException(
+                                        ErrorCode.NOT_INITIALISED,
+                                        "this node takes part in no cluster"))
+                .prepareDir(path);
     }
 
     private void requireRunning() {

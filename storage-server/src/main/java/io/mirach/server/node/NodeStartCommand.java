@@ -30,7 +30,7 @@ import picocli.CommandLine.Spec;
         name = "start",
         description = {
             "Run a storage node in the foreground.",
-            "It ends itself with exit code 8 when its disk fails.",
+            "It ends itself with exit code 8 when its last data dir fails.",
             "A new one serves HTTP only, until 'mirach cluster init' makes it a member of a"
                     + " cluster. SIGTERM and Ctrl-C stop it cleanly."
         },
@@ -112,7 +112,7 @@ final class NodeStartCommand implements Callable<Integer> {
     }
 
     static MirachException ending(String what, Throwable cause) {
-        String why = what + ": " + rootOf(cause);
+        String why = new DiskFault(what, cause).reason();
         return ofNewerRelease(what, cause)
                 .orElseGet(
                         () -> new MirachException(ErrorCode.INTERNAL, why).withRemedy(remedy(why)));
@@ -202,14 +202,5 @@ final class NodeStartCommand implements Callable<Integer> {
                         + " again"
                 : "look for the disk's errors in the system's log (dmesg); once the disk is sound,"
                         + " start the node again";
-    }
-
-    /** What the operating system said, without the layers that passed it on. */
-    private static String rootOf(Throwable failure) {
-        Throwable root = failure;
-        while (root.getCause() != null) {
-            root = root.getCause();
-        }
-        return root.getMessage() == null ? root.toString() : root.getMessage();
     }
 }

@@ -72,9 +72,10 @@ final class ReplicaServices {
     /**
      * Opens the replicas in the data dirs; once. Blocks.
      *
+     * @param memory is closed with them
      * @param opened gets what has to be closed, the newest first
      */
-    HostedGroups open(
+    DirKeeper open(
             NodeIdentity identity,
             StoreMemory memory,
             MetadataStateMachine.Listener metaListener,
@@ -83,8 +84,12 @@ final class ReplicaServices {
             throws IOException {
         LayerReaper reaper = new LayerReaper(chunks, config.replication().mergeBytesPerSecond());
         HostedGroups hosted =
-                HostedGroups.start(
-                        identity.dirs(),
+                new HostedGroups(
+                        identity.membership().orElseThrow().metaGroupId(), chunks, repairs, reaper);
+        DirKeeper keeper =
+                new DirKeeper(
+                        identity,
+                        hosted,
                         new HostedDir.Surroundings(
                                 config,
                                 memory,
@@ -95,19 +100,24 @@ final class ReplicaServices {
                                 backfills,
                                 digests,
                                 metrics::stages,
-                                links.security().peers(links.map()::topology)),
-                        chunks,
-                        reaper,
-                        threads.node);
-        opened.push(hosted::close);
+                                links.security().peers(links.map()::topology)));
+        opened.push(
+                () -> {
+                    keeper.close();
+                    // A thread that a disk holds must not find freed memory when it returns.
+                    if (!keeper.hasOpenStores()) {
+                        memory.close();
+                    }
+                });
         opened.push(repairs::close);
         opened.push(backfills::close);
         opened.push(digests::close);
         opened.push(chunks::close);
         opened.push(reaper::close);
+        keeper.start();
         reaper.start();
         this.groups = Optional.of(hosted);
-        return hosted;
+        return keeper;
     }
 
     /** Empty until {@link #open} has returned. */

@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.mirach.admin.ClusterView;
-import io.mirach.admin.DataDirView;
 import io.mirach.admin.InitRequest;
 import io.mirach.admin.NodeInitRequest;
 import io.mirach.admin.NodeView;
@@ -18,6 +17,7 @@ import io.mirach.admin.access.JoinRequest;
 import io.mirach.admin.access.JoinView;
 import io.mirach.admin.access.NodeJoinRequest;
 import io.mirach.client.transport.NodeAddress;
+import io.mirach.model.DataDir;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
@@ -33,7 +33,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -57,12 +56,15 @@ class AdminServerTest {
                     List.of(),
                     1);
 
-    private volatile NodeView view = VIEW;
-
     private final class FakeNode implements NodeControl {
         @Override
+        public DataDir prepareDir(String path) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
         public NodeView view() {
-            return view;
+            return VIEW;
         }
 
         @Override
@@ -242,21 +244,6 @@ class AdminServerTest {
             assertRefused("GET", path, "", 409, ErrorCode.NOT_INITIALISED);
         }
         assertRefused("DELETE", "/v1/volumes/vm1", "", 409, ErrorCode.NOT_INITIALISED);
-    }
-
-    @Test
-    void nodeWithAnEmptyDataDirBesideItsOthersIsNotToldToFormACluster() throws Exception {
-        Optional<UUID> some = Optional.of(new UUID(1, 2));
-        List<DataDirView> dirs =
-                List.of(
-                        new DataDirView(some, "/disks/1", "h:3", 2, 1),
-                        new DataDirView(Optional.empty(), "/disks/2", "h:4", 2, 1));
-        view = new NodeView("node-1", "test", false, some, "h:1", "h:2", "", "", Map.of(), dirs, 1);
-
-        assertRefused("GET", "/v1/status", "", 409, ErrorCode.NOT_INITIALISED);
-        assertThat(call("GET", "/v1/status", "").body())
-                .contains("/disks/2", "mirach node add h:2 --replace")
-                .doesNotContain("/disks/1", "cluster init");
     }
 
     @Test

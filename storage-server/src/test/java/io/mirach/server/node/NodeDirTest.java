@@ -79,22 +79,6 @@ class NodeDirTest {
 
     /** Mounts cannot be made in a test: another folder takes the path's place. */
     @Test
-    void aDiskThatIsMountedLaterIsNoticed() throws IOException {
-        Path disk = Files.createDirectory(folder.resolve("disk"));
-        try (NodeDir dir = NodeDir.open(disk, "node-1")) {
-            dir.initialise(IDENTITY);
-            assertThat(dir.isCovered()).as("its own identity is no news").isFalse();
-        }
-        Path mountPoint = folder.resolve("mount-point");
-        try (NodeDir dir = NodeDir.open(mountPoint, "node-1")) {
-            assertThat(dir.isCovered()).isFalse();
-            Files.move(mountPoint, folder.resolve("below"));
-            Files.move(disk, mountPoint);
-            assertThat(dir.isCovered()).isTrue();
-        }
-    }
-
-    @Test
     void aLinkToAFolderIsADir() throws IOException {
         Path link = folder.resolve("link");
         Files.createSymbolicLink(link, Files.createDirectory(folder.resolve("disk")));

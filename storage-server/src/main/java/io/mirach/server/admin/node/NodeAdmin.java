@@ -69,7 +69,12 @@ public final class NodeAdmin {
         boolean joins = known != null && known.duty().state() == NodeDuty.State.JOINING;
         requireAddable(request, image, view, known);
         requireRelease(view);
-        if (known != null && !joins && outlook.sight(image).up().contains(view.name())) {
+        // One that has kept a data dir serves with it, and is the very node that is alive.
+        boolean itself =
+                known != null
+                        && view.clusterId().isPresent()
+                        && known.httpAddress().equals(view.httpAddress());
+        if (known != null && !joins && !itself && outlook.sight(image).up().contains(view.name())) {
             throw new MirachException(
                             ErrorCode.CONFLICT,
                             "node '"

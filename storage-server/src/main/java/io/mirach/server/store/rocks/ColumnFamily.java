@@ -133,7 +133,7 @@ public final class ColumnFamily implements AutoCloseable {
         return readOptions;
     }
 
-    /** The same for work that writes: if the disk fails it, the process must end. */
+    /** The same for work that writes: if the disk fails it, the data dir ends. */
     private <T> T change(String what, NativeCall<T> work) {
         requireWritable(what);
         return run(

@@ -18,6 +18,7 @@ import io.mirach.raft.Members;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.server.admin.leader.ClusterReports;
 import io.mirach.server.cluster.AttachmentTerms;
+import io.mirach.server.cluster.DiskReport;
 import io.mirach.server.cluster.NodeHeartbeat;
 import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.maintenance.Scrubs;
@@ -149,6 +150,33 @@ class HealthReportTest {
                         "FULL: /1 on node node-1 is full",
                         "NEAR_FULL: /2 on node node-1 is nearly full",
                         "NEAR_FULL: /3 on node node-2 is nearly full");
+    }
+
+    @Test
+    void spaceThatDirsOfOneNodeShareIsCountedOnce() {
+        heardOn(1, "/dev/sda", "/dev/sda", "/dev/sdb");
+        heardOn(2, "/dev/sda");
+        heardOn(3, "", "");
+
+        assertThat(status().capacity()).isEqualTo(new StatusView.Capacity(500, 6, 250));
+    }
+
+    private void heardOn(int number, String... fileSystems) {
+        List<NodeHeartbeat.DirUsage> dirs = new ArrayList<>();
+        List<DiskReport> disks = new ArrayList<>();
+        for (String fileSystem : fileSystems) {
+            NodeHeartbeat.DirUsage dir = dir(number + 10 * dirs.size(), 50, Room.AMPLE);
+            dirs.add(dir);
+            disks.add(
+                    new DiskReport(
+                            Optional.of(dir.dataDir()),
+                            dir.path(),
+                            "",
+                            fileSystem,
+                            DiskReport.State.SERVING,
+                            ""));
+        }
+        seen.heard(new NodeHeartbeat(node(number), dirs, List.of(), List.of()).withDisks(disks));
     }
 
     private static NodeHeartbeat.DirUsage dir(int number, long availableBytes, Room room) {
