@@ -48,6 +48,7 @@ public record ErrorView(String code, String detail, String remedy) {
                     NO_SUCH_PLACEMENT_GROUP,
                     NO_SUCH_GATEWAY,
                     NO_SUCH_ACCESS,
+                    NO_SUCH_DISK,
                     NOT_ATTACHED ->
                     404;
             case VOLUME_EXISTS,

@@ -5,6 +5,7 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.StringJoiner;
+import java.util.UUID;
 
 /**
  * The paths of the admin API. A path parameter stands in braces, as routers want it; {@link #path}
@@ -97,6 +98,21 @@ public final class Routes {
 
     /** GET {@link LossView}. */
     public static final String NODE_LOSS = "/v1/nodes/{name}/loss";
+
+    /** GET array of {@link DiskView}. */
+    public static final String DISKS = "/v1/disks";
+
+    /** GET array of {@link DiskView}; POST {@link AddDiskRequest} -> DiskView. */
+    public static final String NODE_DISKS = "/v1/nodes/{name}/disks";
+
+    /** DELETE -> 204. */
+    public static final String DISK = "/v1/nodes/{name}/disks/{id}";
+
+    /** POST {@link DiskDutyRequest} -> {@link DiskView}. */
+    public static final String DISK_DUTY = "/v1/nodes/{name}/disks/{id}/duty";
+
+    /** POST {@link AddDiskRequest} -> DataDir. From node to node. */
+    public static final String NODE_PREPARE_DISK = "/v1/node/disks";
 
     /** GET {@link AdviceView}. */
     public static final String ADVICE = "/v1/advice";
@@ -322,6 +338,11 @@ public final class Routes {
         // In a path, '+' is a plus, not a space.
         String encoded = URLEncoder.encode(node, StandardCharsets.UTF_8).replace("+", "%20");
         return route.replace("{name}", encoded);
+    }
+
+    /** Fills {@code {name}} and {@code {id}} in. */
+    public static String ofDisk(String route, String node, UUID disk) {
+        return ofNode(route.replace("{id}", disk.toString()), node);
     }
 
     /** {@link #ACCESS_OF} of a node, gateway, client, user or id. */

@@ -48,6 +48,7 @@ public enum ExitCode {
                     NO_SUCH_NODE,
                     NO_SUCH_GATEWAY,
                     NO_SUCH_ACCESS,
+                    NO_SUCH_DISK,
                     NO_SUCH_PLACEMENT_GROUP ->
                     NOT_FOUND;
             case VOLUME_EXISTS,

@@ -9,11 +9,11 @@ import java.util.Objects;
 public record ReplicaMove(Replica from, Replica to, Reason reason) {
     /** Why it is moved. */
     public enum Reason {
-        /** Its node is being emptied. */
+        /** Its node or its disk is being emptied. */
         DRAIN,
-        /** Its node stays away. */
+        /** Its node or its disk stays away, or the disk has failed. */
         AWAY,
-        /** Its data dir belongs to no node any more. */
+        /** Its data dir belongs to no node any more, or is too full to rebuild it. */
         GONE,
         /** For even load, or to spread the group over more failure domains. */
         REBALANCE

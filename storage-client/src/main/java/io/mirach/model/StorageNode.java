@@ -61,6 +61,10 @@ public record StorageNode(
                 .equals(other.dataDirs.stream().map(DataDir::id).toList());
     }
 
+    public StorageNode withDataDirs(List<DataDir> others) {
+        return new StorageNode(name, others, nativeAddress, httpAddress, zone, rack, labels, duty);
+    }
+
     public StorageNode with(NodeDuty other) {
         return new StorageNode(
                 name, dataDirs, nativeAddress, httpAddress, zone, rack, labels, other);

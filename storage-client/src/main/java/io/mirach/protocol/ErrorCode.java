@@ -74,6 +74,7 @@ public enum ErrorCode {
     NOT_ATTACHED(67, Handling.FAIL),
     /** No key, token or code has that name. */
     NO_SUCH_ACCESS(68, Handling.FAIL),
+    NO_SUCH_DISK(69, Handling.FAIL),
 
     INVALID_ARGUMENT(80, Handling.FAIL),
     UNSUPPORTED_VERSION(81, Handling.FAIL),

@@ -28,7 +28,8 @@ class WireNumbersTest {
                                 + " OVER_QUOTA=51 NO_SUCH_PROJECT=52"
                                 + " NOT_INITIALISED=60 ALREADY_INITIALISED=61 WRONG_CLUSTER=62"
                                 + " NO_SUCH_NODE=63 NO_SUCH_PLACEMENT_GROUP=64 NO_SUCH_GATEWAY=65"
-                                + " NOT_ENOUGH_NODES=66 NOT_ATTACHED=67 NO_SUCH_ACCESS=68 INVALID_ARGUMENT=80"
+                                + " NOT_ENOUGH_NODES=66 NOT_ATTACHED=67 NO_SUCH_ACCESS=68"
+                                + " NO_SUCH_DISK=69 INVALID_ARGUMENT=80"
                                 + " UNSUPPORTED_VERSION=81 MALFORMED=82 FRAME_TOO_LARGE=83"
                                 + " INTERNAL=84 CONFLICT=85 INVALID_CONFIG=86"
                                 + " PRECONDITION_FAILED=87 FORBIDDEN=88 UNAUTHENTICATED=89");

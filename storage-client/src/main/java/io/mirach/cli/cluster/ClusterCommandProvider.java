@@ -12,6 +12,7 @@ public final class ClusterCommandProvider implements CommandProvider {
                 new DfCommand(),
                 new ClusterCommands(),
                 new NodeCommands(),
+                new DiskCommands(),
                 new CanLoseCommand(),
                 new AdviseCommand(),
                 new PgCommands(),

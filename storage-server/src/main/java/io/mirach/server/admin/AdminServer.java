@@ -201,6 +201,7 @@ public final class AdminServer implements AutoCloseable {
                 Permission.LOCATE,
                 request -> answer(request, cluster()));
         ClusterRoutes.add(routes);
+        DiskRoutes.add(routes, node);
         VolumeRoutes.add(routes);
         SnapshotRoutes.add(routes);
         AccessRoutes.add(routes, formation);

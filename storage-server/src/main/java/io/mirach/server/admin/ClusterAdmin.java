@@ -15,6 +15,7 @@ import io.mirach.server.admin.health.SecurityReport;
 import io.mirach.server.admin.health.StatusAdmin;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.admin.leader.Outlook;
+import io.mirach.server.admin.node.DiskAdmin;
 import io.mirach.server.admin.node.NodeAdmin;
 import io.mirach.server.admin.node.RecoveryAdmin;
 import io.mirach.server.admin.node.ScrubAdmin;
@@ -134,11 +135,16 @@ public final class ClusterAdmin {
                 securityReport(),
                 parts.survey(),
                 parts.lastAnswer(),
-                parts.clock());
+                parts.clock(),
+                parts.outlook());
     }
 
     NodeAdmin nodeAdmin() {
         return new NodeAdmin(leader, statusAdmin(), parts.outlook(), parts.clock());
+    }
+
+    DiskAdmin diskAdmin() {
+        return new DiskAdmin(leader, nodeAdmin(), parts.observations(), parts.outlook());
     }
 
     GatewayAdmin gatewayAdmin() {

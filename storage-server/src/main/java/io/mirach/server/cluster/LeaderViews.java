@@ -73,7 +73,9 @@ record LeaderViews(NodeObservations seen, ClusterImage image) {
     }
 
     private boolean isHeard(UUID dataDir) {
-        return image.nodeOfDataDir(dataDir).filter(node -> seen.isUp(node.name())).isPresent();
+        return image.nodeOfDataDir(dataDir)
+                .filter(node -> seen.serves(node.name(), dataDir))
+                .isPresent();
     }
 
     private boolean isSpoiled(UUID dataDir, UUID raftGroupId) {

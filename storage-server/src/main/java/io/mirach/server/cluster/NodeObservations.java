@@ -13,8 +13,8 @@ import io.mirach.protocol.cluster.RegisterGateway;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.LeaderView;
-import io.mirach.server.store.space.Room;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -66,6 +66,7 @@ public final class NodeObservations {
     private final Map<List<DataDir>, Long> heardAt = new HashMap<>();
     private final Map<String, Moved> moved = new HashMap<>();
     private final GatewayRuns gatewayRuns;
+    private final HeardDisks disks;
     private long leadingSinceNanos;
 
     /**
@@ -75,6 +76,7 @@ public final class NodeObservations {
         this.nanoTime = nanoTime;
         this.nodeCount = nodeCount;
         this.gatewayRuns = new GatewayRuns(nanoTime);
+        this.disks = new HeardDisks(nanoTime);
         this.leadingSinceNanos = nanoTime.getAsLong();
     }
 
@@ -90,6 +92,7 @@ public final class NodeObservations {
         madeAnew.clear();
         configurations.clear();
         slowDisks.clear();
+        disks.clear();
         still.clear();
         twins.clear();
         cutOff.clear();
@@ -127,6 +130,7 @@ public final class NodeObservations {
         heardAt.put(heartbeat.node().dataDirs(), now);
         replicas.heard(heartbeat.node().name(), heartbeat.replicas());
         slowDisks.heard(heartbeat.dirs(), now);
+        disks.heard(heartbeat);
         notifyAll();
         for (NodeHeartbeat.ReplicaReport report : heartbeat.replicas()) {
             ReplicaStatus status = report.status();
@@ -297,6 +301,11 @@ public final class NodeObservations {
         return seen.isPresent() && seen.getAsLong() <= downMs();
     }
 
+    /** Whether a data dir's node is up, and serves it. */
+    public boolean serves(String node, UUID dataDir) {
+        return isUp(node) && !disks.isOut(dataDir);
+    }
+
     /** One that a new leader has not heard yet is granted a full term. */
     public boolean isGatewayUp(String gateway) {
         OptionalLong seen = gatewayLastSeenMs(gateway);
@@ -375,8 +384,9 @@ public final class NodeObservations {
      * @param replaceAfterMs how long a node may be away before it is replaced; 0: as long as it
      *     likes
      * @param nowMs wall clock
+     * @param level what is in force
      */
-    public ClusterSight sight(ClusterImage image, long replaceAfterMs, long nowMs) {
+    public ClusterSight sight(ClusterImage image, long replaceAfterMs, long nowMs, int level) {
         Map<PlacementGroupId, LeaderView> views = new HashMap<>();
         for (PlacementGroup group : image.placementGroups().values()) {
             view(image, group.raftGroupId(), group.replicaSet())
@@ -397,7 +407,11 @@ public final class NodeObservations {
                 continue;
             }
             NodeHeartbeat heartbeat = of(node.name()).orElseThrow();
-            if (!heartbeat.node().dataDirs().equals(node.dataDirs())) {
+            List<DataDir> told = heartbeat.node().dataDirs();
+            // A node learns a moment after the map that a disk was added or removed.
+            if (joins
+                    ? !told.equals(node.dataDirs())
+                    : Collections.disjoint(told, node.dataDirs())) {
                 // Another's, or a former one's: it is not the node that the map means.
                 continue;
             }
@@ -412,16 +426,7 @@ public final class NodeObservations {
                                     held.add(
                                             new ClusterSight.Held(
                                                     report.dataDir(), report.status().groupId())));
-            heartbeat
-                    .dirs()
-                    .forEach(
-                            dir ->
-                                    rooms.put(
-                                            dir.dataDir(),
-                                            new ClusterSight.Room(
-                                                    dir.usedBytes(),
-                                                    dir.availableBytes(),
-                                                    dir.room() == Room.AMPLE)));
+            rooms.putAll(disks.rooms(heartbeat));
         }
         Set<UUID> unfit = new HashSet<>(slowDisks());
         up.stream()
@@ -440,6 +445,7 @@ public final class NodeObservations {
                 held,
                 rooms,
                 unfit,
+                disks.sight(image, rooms, replaceAfterMs, nowMs, level),
                 nowMs);
     }
 

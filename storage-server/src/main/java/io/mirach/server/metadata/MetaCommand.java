@@ -17,6 +17,9 @@ import io.mirach.model.ClusterImage;
     @JsonSubTypes.Type(value = NodeCommand.NodeJoined.class, name = "node-joined"),
     @JsonSubTypes.Type(value = NodeCommand.SetDuty.class, name = "set-duty"),
     @JsonSubTypes.Type(value = NodeCommand.RemoveNode.class, name = "remove-node"),
+    @JsonSubTypes.Type(value = DiskCommand.AddDisk.class, name = "add-disk"),
+    @JsonSubTypes.Type(value = DiskCommand.DrainDisk.class, name = "drain-disk"),
+    @JsonSubTypes.Type(value = DiskCommand.RemoveDisk.class, name = "remove-disk"),
     @JsonSubTypes.Type(value = GroupCommand.MoveReplica.class, name = "move-replica"),
     @JsonSubTypes.Type(value = GroupCommand.EndMove.class, name = "end-move"),
     @JsonSubTypes.Type(value = GroupCommand.PreferLeader.class, name = "prefer-leader"),
@@ -111,6 +114,7 @@ import io.mirach.model.ClusterImage;
 })
 public sealed interface MetaCommand
         permits NodeCommand,
+                DiskCommand,
                 AllOf,
                 GroupCommand,
                 VolumeCommand,

@@ -78,7 +78,7 @@ final class NodeChanges {
         return MetaTransition.to(state, ImageEdit.put(image, joining));
     }
 
-    private static boolean wasUsed(ClusterImage image, UUID dataDir) {
+    static boolean wasUsed(ClusterImage image, UUID dataDir) {
         return image.nodeOfDataDir(dataDir).isPresent()
                 || image.replicaSets()
                         .flatMap(set -> set.holders().stream())
@@ -138,7 +138,7 @@ final class NodeChanges {
                 state.withoutKeyOf(Role.NODE, name), ImageEdit.removeNode(image, name));
     }
 
-    private static MetaTransition unknown(MetaState state, String name) {
+    static MetaTransition unknown(MetaState state, String name) {
         return MetaTransition.refuse(
                 state, ErrorCode.NO_SUCH_NODE, "no node is named '" + name + "'", "mirach node ls");
     }

@@ -18,6 +18,7 @@ import io.mirach.server.time.ClusterClock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntSupplier;
 
 /**
  * What a node knows and plans while it leads the meta group. None of it is logged: each leader
@@ -41,6 +42,7 @@ final class MetaLeadership implements Outlook {
     private final long trashKeepMs;
     private final SealTerms sealTerms;
     private final ClusterClock clock;
+    private final IntSupplier level;
     private volatile long term = -1;
 
     // Confined to the reconciler's thread.
@@ -60,7 +62,8 @@ final class MetaLeadership implements Outlook {
             MissedDeletions missedDeletions,
             SealTerms sealTerms,
             NodeConfig config,
-            ClusterClock clock) {
+            ClusterClock clock,
+            IntSupplier level) {
         this.observations = observations;
         this.terms = terms;
         this.certification = certification;
@@ -68,6 +71,7 @@ final class MetaLeadership implements Outlook {
         this.missedDeletions = missedDeletions;
         this.sealTerms = sealTerms;
         this.clock = clock;
+        this.level = level;
         this.agenda = newAgenda();
         this.replaceAfterMs = config.replication().replaceAfter().toMillis();
         this.trashKeepMs = config.trashKeep().toMillis();
@@ -144,7 +148,7 @@ final class MetaLeadership implements Outlook {
     /** What is seen of the other nodes. */
     @Override
     public ClusterSight sight(ClusterImage image) {
-        return observations.sight(image, replaceAfterMs, clock.millis());
+        return observations.sight(image, replaceAfterMs, clock.millis(), level.getAsInt());
     }
 
     @Override

@@ -106,7 +106,8 @@ final class MetaServices implements MetadataStateMachine.Listener {
                         missedDeletions,
                         new SealTerms(System::nanoTime),
                         config,
-                        links.security().clock());
+                        links.security().clock(),
+                        () -> meta.state().level().inForce());
         VolumeSteps volumeSteps = new VolumeSteps(links.map()::image, meta, links.routing(), terms);
         GroupSteps groupSteps =
                 new GroupSteps(

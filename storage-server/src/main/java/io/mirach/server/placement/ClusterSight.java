@@ -31,6 +31,7 @@ public record ClusterSight(
         List<Held> held,
         Map<UUID, Room> rooms,
         Set<UUID> slow,
+        DiskSight disks,
         long nowMs) {
     public ClusterSight {
         leaders = Map.copyOf(leaders);
@@ -42,6 +43,20 @@ public record ClusterSight(
         slow = Set.copyOf(slow);
     }
 
+    /** As nodes below level 4 tell it. */
+    public ClusterSight(
+            Map<PlacementGroupId, LeaderView> leaders,
+            Optional<LeaderView> meta,
+            Set<String> up,
+            Set<String> away,
+            Set<String> arrived,
+            List<Held> held,
+            Map<UUID, Room> rooms,
+            Set<UUID> slow,
+            long nowMs) {
+        this(leaders, meta, up, away, arrived, held, rooms, slow, DiskSight.NONE, nowMs);
+    }
+
     /** A replica in a data dir. */
     public record Held(UUID dataDir, UUID raftGroupId) {}
 
@@ -51,8 +66,33 @@ public record ClusterSight(
      * @param usedBytes taken by Mirach's own files
      * @param availableBytes free on its file system
      * @param ample whether that is enough for more
+     * @param low whether it is so little that writes are refused
+     * @param fileSystem equal for data dirs that share their space
      */
-    public record Room(long usedBytes, long availableBytes, boolean ample) {}
+    public record Room(
+            long usedBytes,
+            long availableBytes,
+            long capacityBytes,
+            boolean ample,
+            boolean low,
+            String fileSystem) {
+        private static final int PLACED_BELOW_PERCENT = 85;
+        private static final int GIVEN_UP_AT_PERCENT = 90;
+
+        boolean takes(long bytes) {
+            return ample && staysBelow(PLACED_BELOW_PERCENT, bytes);
+        }
+
+        /** Whether a replica that is on its way here is given up. */
+        public boolean isOverfull() {
+            return low || !staysBelow(GIVEN_UP_AT_PERCENT, 0);
+        }
+
+        private boolean staysBelow(int percent, long moreBytes) {
+            return 100.0 * (capacityBytes - availableBytes + moreBytes)
+                    < (double) percent * capacityBytes;
+        }
+    }
 
     /** Whether a group's members are those of the map, up, current and sound, and none changes. */
     public boolean isWhole(PlacementGroup group) {

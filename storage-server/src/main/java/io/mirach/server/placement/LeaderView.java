@@ -28,7 +28,7 @@ public record LeaderView(UUID leader, Set<UUID> caughtUp, long stableMs, Members
      *     and learners whose node has none
      * @param spoiled those, members or not, whose replica is beyond repair, or does not hold what
      *     the others hold: it is to be discarded and made anew
-     * @param up those, members or not, whose node is heard
+     * @param up those, members or not, whose node is heard and serves their data dir
      * @param configuration the index of the committed configuration that says so
      */
     public record Members(

@@ -121,7 +121,7 @@ final class MemberPlan {
             return follow(group, view, to);
         }
         boolean early = group.proofs().unproven(to);
-        if (early && !isMissing(view, move)) {
+        if ((early && !isMissing(view, move)) || WithinNode.waits(group, view, move, canGo)) {
             return Optional.empty();
         }
         return canGo && view.leader().equals(from)

@@ -1,7 +1,6 @@
 package io.mirach.server.placement;
 
 import io.mirach.model.ClusterImage;
-import io.mirach.model.DataDir;
 import io.mirach.model.NodeDuty;
 import io.mirach.model.Replica;
 import io.mirach.model.ReplicaMove;
@@ -16,49 +15,68 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Decides which replicas move, and where to: away from nodes that are being emptied, that stay away
- * or that lost their data dirs, and, when all is well, to where they are better spread. One move of
- * a group at a time, and one to a node, whose backfills would only wait for one another. Pure.
+ * Decides which replicas move, and where to: away from nodes and disks that are being emptied, stay
+ * away or are lost, and, when all is well, to where they are better spread. One move of a group at
+ * a time, and one to a disk, whose copies would only wait for one another. Pure.
  */
 final class MovePlan {
     private final ClusterImage image;
     private final ClusterSight sight;
     private final List<GroupInSight> groups;
     private final Load load;
-    // Nodes that a replica moves to.
+    // The receivers of moves, but for those of rebalancing, which give way.
     private final Set<String> busy = new HashSet<>();
 
     private MovePlan(ClusterImage image, ClusterSight sight) {
         this.image = image;
         this.sight = sight;
         this.groups = GroupInSight.all(image, sight);
-        this.load = Load.of(image);
+        this.load = new Load(image, sight, groups);
         image.replicaSets()
                 .flatMap(set -> set.move().stream())
-                .forEach(move -> busy.add(move.to().node()));
+                .filter(move -> move.reason() != Reason.REBALANCE)
+                .forEach(move -> busy.add(receiver(move.to())));
     }
 
     static List<Step> steps(ClusterImage image, ClusterSight sight) {
         return new MovePlan(image, sight).steps();
     }
 
+    static Map<UUID, String> stuck(ClusterImage image, ClusterSight sight) {
+        MovePlan plan = new MovePlan(image, sight);
+        Map<UUID, String> stuck = new HashMap<>();
+        for (Leaving each : plan.leaving()) {
+            plan.obstacle(each.group(), each.replica())
+                    .ifPresent(why -> stuck.put(each.replica().dataDir(), why));
+        }
+        return stuck;
+    }
+
     private List<Step> steps() {
         List<Step> steps = new ArrayList<>();
+        Set<GroupStep.Group> moving = new HashSet<>();
+        for (Leaving each : leaving()) {
+            if (!moving.contains(each.group().group())) {
+                move(each.group(), each.replica(), each.reason())
+                        .ifPresent(
+                                step -> {
+                                    steps.add(step);
+                                    moving.add(each.group().group());
+                                });
+            }
+        }
         for (GroupInSight group : groups) {
             group.replicaSet()
                     .move()
-                    .filter(this::isPointless)
+                    .filter(move -> isPointless(group, move) || givesWay(group, move))
                     .flatMap(move -> cancel(group, move))
                     .ifPresent(steps::add);
-        }
-        for (Reason reason : List.of(Reason.GONE, Reason.AWAY, Reason.DRAIN)) {
-            for (GroupInSight group : groups) {
-                evacuation(group, reason).ifPresent(steps::add);
-            }
         }
         if (steps.isEmpty() && isCalm()) {
             rebalancing().ifPresent(steps::add);
@@ -68,14 +86,41 @@ final class MovePlan {
 
     // ---- Moves under way ----
 
-    private boolean isPointless(ReplicaMove move) {
-        Optional<Reason> targetLeaves = reasonToLeave(move.to());
+    private boolean isPointless(GroupInSight group, ReplicaMove move) {
+        boolean mayStay = reasonToLeave(move.from()).isEmpty();
         boolean cameBack =
                 move.reason() == Reason.AWAY
                         && sight.up().contains(move.from().node())
-                        && reasonToLeave(move.from()).isEmpty();
-        boolean stays = move.reason() == Reason.DRAIN && reasonToLeave(move.from()).isEmpty();
-        return targetLeaves.isPresent() || cameBack || stays;
+                        && !sight.disks().out().contains(move.from().dataDir());
+        return reasonToLeave(move.to()).isPresent()
+                || isOverfull(group, move.to())
+                || (mayStay && (cameBack || move.reason() == Reason.DRAIN));
+    }
+
+    /** To a repair that needs its group, or its receiver. */
+    private boolean givesWay(GroupInSight group, ReplicaMove move) {
+        if (move.reason() == Reason.REBALANCE && reasonToLeave(move.from()).isEmpty()) {
+            return lacksAnother(group, move.from()) || busy.contains(receiver(move.to()));
+        }
+        return move.from().node().equals(move.to().node())
+                && wouldWaitWithinNode(group, move.from());
+    }
+
+    /** See {@link WithinNode}: it would wait for a repair, which waits for the group's one move. */
+    private boolean wouldWaitWithinNode(GroupInSight group, Replica from) {
+        return sight.rooms().containsKey(from.dataDir()) && lacksAnother(group, from);
+    }
+
+    private boolean lacksAnother(GroupInSight group, Replica one) {
+        return group.replicaSet().replicas().stream()
+                .filter(other -> !other.equals(one))
+                .flatMap(other -> reasonToLeave(group, other).stream())
+                .anyMatch(reason -> reason != Reason.DRAIN);
+    }
+
+    private boolean isOverfull(GroupInSight group, Replica replica) {
+        ClusterSight.Room room = sight.rooms().get(replica.dataDir());
+        return group.group().placementGroup().isPresent() && room != null && room.isOverfull();
     }
 
     private static Optional<Step> cancel(GroupInSight group, ReplicaMove move) {
@@ -91,16 +136,53 @@ final class MovePlan {
                                         group.replicaSet().version()));
     }
 
-    // ---- Away from a node ----
+    // ---- Away from a node or a disk ----
 
-    private Optional<Step> evacuation(GroupInSight group, Reason reason) {
-        if (group.replicaSet().move().isPresent() || group.known().isEmpty()) {
-            return Optional.empty();
+    private record Leaving(GroupInSight group, Replica replica, Reason reason, long copies) {}
+
+    /** Repairs before drains, and the groups with the fewest copies first. */
+    private List<Leaving> leaving() {
+        List<Leaving> all = new ArrayList<>();
+        for (GroupInSight group : groups) {
+            if (group.replicaSet().move().isPresent() || group.known().isEmpty()) {
+                continue;
+            }
+            for (Replica replica : group.replicaSet().replicas()) {
+                reasonToLeave(group, replica)
+                        .ifPresent(
+                                reason ->
+                                        all.add(
+                                                new Leaving(
+                                                        group, replica, reason, copies(group))));
+            }
         }
-        return group.replicaSet().replicas().stream()
-                .filter(replica -> reasonToLeave(replica).filter(reason::equals).isPresent())
-                .findFirst()
-                .flatMap(replica -> move(group, replica, reason));
+        all.sort(
+                Comparator.<Leaving, Boolean>comparing(each -> each.reason() == Reason.DRAIN)
+                        .thenComparingLong(Leaving::copies)
+                        .thenComparing(each -> each.reason() != Reason.GONE));
+        return all;
+    }
+
+    private static long copies(GroupInSight group) {
+        LeaderView view = group.known().orElseThrow();
+        return view.members().voters().stream()
+                .filter(view.members()::isSound)
+                .filter(view::isCurrent)
+                .count();
+    }
+
+    /** A member also leaves if it is being rebuilt on a disk that has no space for it. */
+    private Optional<Reason> reasonToLeave(GroupInSight group, Replica member) {
+        UUID dir = member.dataDir();
+        boolean cannotBeRebuilt =
+                isOverfull(group, member)
+                        && group.known()
+                                .filter(
+                                        view ->
+                                                view.members().learners().contains(dir)
+                                                        && !view.isCurrent(dir))
+                                .isPresent();
+        return cannotBeRebuilt ? Optional.of(Reason.GONE) : reasonToLeave(member);
     }
 
     private Optional<Reason> reasonToLeave(Replica replica) {
@@ -109,10 +191,12 @@ final class MovePlan {
         if (!exists) {
             return Optional.of(Reason.GONE);
         }
-        if (sight.away().contains(replica.node()) && isLocal()) {
+        if (sight.disks().lost().contains(replica.dataDir())
+                || (sight.away().contains(replica.node()) && isLocal())) {
             return Optional.of(Reason.AWAY);
         }
         return node.duty().state() == NodeDuty.State.DRAINING
+                        || node.duty().drains(replica.dataDir())
                 ? Optional.of(Reason.DRAIN)
                 : Optional.empty();
     }
@@ -126,16 +210,18 @@ final class MovePlan {
     }
 
     private Optional<Step> move(GroupInSight group, Replica from, Reason reason) {
-        return target(group, from)
-                .map(
-                        to -> {
-                            busy.add(to.node());
-                            load.add(to);
-                            return new GroupStep.MoveReplica(
-                                    group.group(),
-                                    group.replicaSet().version(),
-                                    new ReplicaMove(from, to, reason));
-                        });
+        return target(group, from).map(to -> begin(group, new ReplicaMove(from, to, reason)));
+    }
+
+    private Step begin(GroupInSight group, ReplicaMove move) {
+        busy.add(receiver(move.to()));
+        load.add(group, move);
+        return new GroupStep.MoveReplica(group.group(), group.replicaSet().version(), move);
+    }
+
+    /** What takes one copy at a time. */
+    private String receiver(Replica to) {
+        return sight.disks().movesWithinNodes() ? to.dataDir().toString() : to.node();
     }
 
     private Optional<Replica> target(GroupInSight group, Replica from) {
@@ -144,19 +230,46 @@ final class MovePlan {
                 .sorted(
                         Comparator.<StorageNode>comparingInt(
                                         n -> FailureDomains.conflicts(n, others))
-                                .thenComparingDouble(load::fill)
+                                .thenComparingDouble(
+                                        n -> load.fill(n, n.name().equals(from.node()) ? -1 : 0))
                                 .thenComparing(StorageNode::name))
-                .flatMap(node -> placeOn(node, from).stream())
+                .flatMap(node -> placeOn(node, group, from).stream())
                 .findFirst();
     }
 
-    private Optional<Replica> placeOn(StorageNode node, Replica from) {
-        return load.emptiestDir(node, sight, load.meanBytes(from.dataDir(), sight))
-                .map(DataDir::id)
-                .map(dir -> new Replica(node.name(), dir));
+    /** The emptiest of a node's data dirs that can take over a replica now. */
+    private Optional<Replica> placeOn(StorageNode node, GroupInSight group, Replica from) {
+        if (!load.hasMemory(node, group, from)) {
+            return Optional.empty();
+        }
+        return load.placesWithSpace(node, group)
+                .filter(to -> !to.equals(from) && !busy.contains(receiver(to)))
+                .min(Comparator.comparingInt(load::replicasAt).thenComparing(Replica::dataDir));
     }
 
-    /** Those that could take over a replica now. */
+    /** Why a replica finds no place, even once its turn has come. */
+    private Optional<String> obstacle(GroupInSight group, Replica from) {
+        Predicate<Replica> another = to -> !to.equals(from);
+        List<StorageNode> nodes =
+                candidates(group, from)
+                        .filter(node -> load.places(node).stream().anyMatch(another))
+                        .toList();
+        if (nodes.isEmpty()) {
+            return Optional.of("no other disk in service may take them");
+        }
+        List<StorageNode> withSpace =
+                nodes.stream()
+                        .filter(node -> load.placesWithSpace(node, group).anyMatch(another))
+                        .toList();
+        if (withSpace.isEmpty()) {
+            return Optional.of("no disk that may take them would stay below 85 %");
+        }
+        return withSpace.stream().anyMatch(node -> load.hasMemory(node, group, from))
+                ? Optional.empty()
+                : Optional.of("the nodes hold as many replicas as their memory allows");
+    }
+
+    /** The nodes that may hold a replica in its place. */
     private Stream<StorageNode> candidates(GroupInSight group, Replica from) {
         return candidates(group, from, image.nodes().values());
     }
@@ -165,12 +278,12 @@ final class MovePlan {
             GroupInSight group, Replica from, Collection<StorageNode> among) {
         Set<String> taken = new HashSet<>();
         othersOf(group, from).forEach(node -> taken.add(node.name()));
+        boolean within = sight.disks().movesWithinNodes() && !wouldWaitWithinNode(group, from);
         return among.stream()
                 .filter(node -> node.duty().takesReplicas(sight.nowMs()))
                 .filter(node -> sight.up().contains(node.name()))
-                .filter(node -> !busy.contains(node.name()))
                 .filter(node -> !taken.contains(node.name()))
-                .filter(node -> node.dataDir(from.dataDir()).isEmpty());
+                .filter(node -> within || node.dataDir(from.dataDir()).isEmpty());
     }
 
     private List<StorageNode> othersOf(GroupInSight group, Replica from) {
@@ -190,7 +303,7 @@ final class MovePlan {
     }
 
     private Optional<Step> rebalancing() {
-        return spreading().or(this::levelling);
+        return spreading().or(this::levelling).or(this::levellingDisks);
     }
 
     /** To fewer shared failure domains. */
@@ -215,7 +328,7 @@ final class MovePlan {
                     continue;
                 }
                 candidates(group, from)
-                        .filter(node -> placeOn(node, from).isPresent())
+                        .filter(node -> placeOn(node, group, from).isPresent())
                         .mapToInt(node -> now - FailureDomains.conflicts(node, others))
                         .max()
                         .ifPresent(gain -> gains.add(new Gain(gain, group, from)));
@@ -271,16 +384,45 @@ final class MovePlan {
                                 && candidates(group, from, List.of(emptiest)).findAny().isPresent()
                                 && FailureDomains.conflicts(emptiest, others)
                                         <= FailureDomains.conflicts(fullest, others);
-                Optional<Replica> to = fits ? placeOn(emptiest, from) : Optional.empty();
+                Optional<Replica> to = fits ? placeOn(emptiest, group, from) : Optional.empty();
                 if (to.isPresent()) {
                     return Optional.of(
-                            new GroupStep.MoveReplica(
-                                    group.group(),
-                                    group.replicaSet().version(),
-                                    new ReplicaMove(from, to.get(), Reason.REBALANCE)));
+                            begin(group, new ReplicaMove(from, to.get(), Reason.REBALANCE)));
                 }
             }
         }
         return Optional.empty();
+    }
+
+    /** Within a node, from its fullest disk to one that has at least two replicas less. */
+    private Optional<Step> levellingDisks() {
+        record Gain(int gain, GroupInSight group, ReplicaMove move) {}
+        Map<String, Integer> fewest = new HashMap<>();
+        for (StorageNode node : image.nodes().values()) {
+            if (sight.disks().movesWithinNodes() && node.duty().takesReplicas(sight.nowMs())) {
+                load.places(node)
+                        .forEach(
+                                place ->
+                                        fewest.merge(
+                                                node.name(), load.replicasAt(place), Math::min));
+            }
+        }
+        List<Gain> gains = new ArrayList<>();
+        for (GroupInSight group : groups) {
+            for (Replica from : group.replicaSet().replicas()) {
+                int here = load.replicasAt(from);
+                if (group.group().placementGroup().isPresent()
+                        && here - fewest.getOrDefault(from.node(), here) >= 2) {
+                    placeOn(image.nodes().get(from.node()), group, from)
+                            .map(to -> new ReplicaMove(from, to, Reason.REBALANCE))
+                            .map(move -> new Gain(here - load.replicasAt(move.to()), group, move))
+                            .ifPresent(gains::add);
+                }
+            }
+        }
+        return gains.stream()
+                .filter(each -> each.gain() >= 2)
+                .max(Comparator.comparingInt(Gain::gain))
+                .map(best -> begin(best.group(), best.move()));
     }
 }

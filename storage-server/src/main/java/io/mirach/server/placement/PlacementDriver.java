@@ -7,6 +7,8 @@ import io.mirach.model.StorageNode;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.UUID;
 
 /**
  * Says what is to be done next for nodes and groups, from the map and what is seen of the groups.
@@ -17,6 +19,11 @@ public final class PlacementDriver {
     public static final long LEADER_REST_MS = 10_000;
 
     private PlacementDriver() {}
+
+    /** The data dirs with a replica that has to leave and finds no place, each with the reason. */
+    public static Map<UUID, String> stuck(ClusterImage image, ClusterSight sight) {
+        return MovePlan.stuck(image, sight);
+    }
 
     /** Steps that may be taken in any order and at the same time. */
     public static List<Step> plan(ClusterImage image, ClusterSight sight) {

@@ -3,6 +3,7 @@ package io.mirach.server.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
 import io.mirach.model.NodeDuty;
 import io.mirach.model.PlacementGroupId;
@@ -42,7 +43,7 @@ class NodeObservationsTest {
     }
 
     private ClusterSight sight(long replaceAfterMs, long nowMs) {
-        return seen.sight(image, replaceAfterMs, nowMs);
+        return seen.sight(image, replaceAfterMs, nowMs, ClusterLevel.NEWEST);
     }
 
     @Test

@@ -180,7 +180,7 @@ class UpgradeTest {
                 new MetaLeader(map, meta, observations, null, null, clock, connections)
                         .as(Caller.local("root", "node-1"), "POST /v1/cluster/upgrade");
 
-        new StatusAdmin(leader, observations, upgrade, null, null, Optional::empty, clock)
+        new StatusAdmin(leader, observations, upgrade, null, null, Optional::empty, clock, null)
                 .raiseLevel();
         beat(ClusterLevel.NEWEST, 1, 2, 3);
 

@@ -10,6 +10,7 @@ import io.mirach.client.transport.NodeConnections;
 import io.mirach.client.transport.TransportConfig;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Epoch;
 import io.mirach.model.Export;
 import io.mirach.model.NodeDuty;
@@ -160,7 +161,8 @@ class ClusterAtRestTest {
                                 () -> nanos()),
                         new SealTerms(() -> nanos()),
                         new InProcessCluster(folder, 1).config(0),
-                        clock);
+                        clock,
+                        () -> ClusterLevel.NEWEST);
 
         private CompletableFuture<Void> order(GroupOrder order) {
             groupOrders.add(order);

@@ -45,6 +45,8 @@ class PlacementModelTest {
 
     private final Map<UUID, RaftGroupModel> groups = new HashMap<>();
     private final Set<String> down = new TreeSet<>();
+    private final DisksModel disks = new DisksModel(this::image, this::log);
+    private boolean singleDisks;
     private MetaState state;
     private Random random;
     private int drawn = 100;
@@ -102,7 +104,8 @@ class PlacementModelTest {
     }
 
     private boolean isUp(UUID dir) {
-        return image().nodeOfDataDir(dir).filter(n -> !down.contains(n.name())).isPresent();
+        return !disks.failed.contains(dir)
+                && image().nodeOfDataDir(dir).filter(n -> !down.contains(n.name())).isPresent();
     }
 
     // ---- what the meta leader sees ----
@@ -118,8 +121,15 @@ class PlacementModelTest {
         Set<String> arrived = new HashSet<>();
         for (StorageNode node : image().nodes().values()) {
             if (up.contains(node.name())) {
-                node.dataDirs()
-                        .forEach(d -> rooms.put(d.id(), new ClusterSight.Room(1, 100, true)));
+                node.dataDirs().stream()
+                        .map(DataDir::id)
+                        .filter(this::isUp)
+                        .forEach(
+                                d ->
+                                        rooms.put(
+                                                d,
+                                                new ClusterSight.Room(
+                                                        1, 100, 100, true, false, d.toString())));
                 arrived.add(node.name());
             }
         }
@@ -138,6 +148,7 @@ class PlacementModelTest {
                 held,
                 rooms,
                 Set.of(),
+                new DiskSight(disks.failed, disks.failed, Map.of(), Map.of(), singleDisks),
                 nowMs);
     }
 
@@ -254,6 +265,10 @@ class PlacementModelTest {
         List<String> names = image().nodes().keySet().stream().sorted().toList();
         String name = names.get(random.nextInt(names.size()));
         StorageNode node = image().nodes().get(name);
+        if (singleDisks && random.nextInt(3) > 0) {
+            disks.happen(node, random, down.isEmpty() && isCalm());
+            return;
+        }
         switch (random.nextInt(9)) {
             case 0 -> {
                 if (down.isEmpty() && isCalm()) {
@@ -340,6 +355,16 @@ class PlacementModelTest {
                     raft.elect();
                     assertThat(raft.leader).as("group %s is led", id).isNotNull();
                     assertThat(raft.voters.size()).isBetween(2, 4);
+                    assertThat(
+                                    raft.voters.stream()
+                                            .filter(this::isUp)
+                                            .map(
+                                                    dir ->
+                                                            image().nodeOfDataDir(dir)
+                                                                    .orElseThrow()
+                                                                    .name()))
+                            .as("no node keeps two votes")
+                            .doesNotHaveDuplicates();
                 });
     }
 
@@ -352,10 +377,28 @@ class PlacementModelTest {
     void everyGroupIsLedAllAlongAndWholeAndEvenlySpreadInTheEnd(long seed) {
         random = new Random(seed);
         form(4 + random.nextInt(2), 6);
+        churn(6);
+        settle();
+        assertEven();
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void disksFailComeAndAreDrained(long seed) {
+        random = new Random(seed);
+        singleDisks = true;
+        form(3, 8);
+        churn(2);
+        image().nodes().values().forEach(disks::add);
+        settle();
+        disks.assertSettled();
+    }
+
+    private void churn(int roundsPerEvent) {
         List<Planned> late = new ArrayList<>();
         for (int round = 0; round < ROUNDS; round++) {
             nowMs++;
-            if (random.nextInt(6) == 0) {
+            if (random.nextInt(roundsPerEvent) == 0) {
                 happen();
             }
             check();
@@ -375,14 +418,13 @@ class PlacementModelTest {
                 catchUp();
             }
         }
-        settle();
     }
 
     /** Everybody is up and in service: soon there is nothing left to do. */
     private void settle() {
         down.clear();
         for (StorageNode node : List.copyOf(image().nodes().values())) {
-            duty(node, NodeDuty.FULL);
+            duty(node, node.duty().with(NodeDuty.State.IN_SERVICE).inMaintenanceUntil(0));
         }
         List<Step> steps = List.of();
         for (int round = 0; round < 2_000; round++) {
@@ -403,10 +445,9 @@ class PlacementModelTest {
         assertThat(groups.values()).allSatisfy(raft -> assertThat(raft.spoiled).isEmpty());
         groups.forEach(
                 (id, raft) ->
-                        assertThat(known(raft.bornAt.keySet()))
+                        assertThat(raft.bornAt.keySet().stream().filter(this::isUp))
                                 .as("no other node holds group %s", id)
                                 .containsExactlyInAnyOrderElementsOf(raft.voters));
-        assertEven();
     }
 
     private void assertWhole(ReplicaSet set) {

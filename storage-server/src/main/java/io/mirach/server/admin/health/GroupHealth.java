@@ -5,7 +5,7 @@ import io.mirach.admin.PgView;
 import io.mirach.admin.StatusView.Health;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.server.admin.leader.ClusterReports;
-import io.mirach.server.cluster.StillReplicas;
+import io.mirach.server.cluster.NodeObservations;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -67,10 +67,10 @@ final class GroupHealth {
     }
 
     private final HealthReasons reasons;
-    private final StillReplicas still;
+    private final NodeObservations seen;
 
-    GroupHealth(HealthReasons reasons, StillReplicas still) {
-        this.still = still;
+    GroupHealth(HealthReasons reasons, NodeObservations seen) {
+        this.seen = seen;
         this.reasons = reasons;
     }
 
@@ -206,7 +206,7 @@ final class GroupHealth {
         if (member.role().equals(ReplicaStatus.Role.LISTENER.name())) {
             return Optional.of("REPLICA_WITHOUT_VOTE");
         }
-        if (still.contains(member.dataDir(), pg.raftGroupId())) {
+        if (seen.stillReplicas().contains(member.dataDir(), pg.raftGroupId())) {
             return Optional.of("REPLICA_STALLED");
         }
         if (member.unproven().isPresent()) {
@@ -253,18 +253,27 @@ final class GroupHealth {
                                     + "; the disk may be failing",
                             "mirach pg ls --watch",
                             items);
-            case "REPLICA_MISSING" ->
+            case "REPLICA_MISSING" -> {
+                if (down) {
+                    reasons.add(
+                            Health.WARN, code, have + ", which is down", "mirach node ls", items);
+                } else if (replicas.stream()
+                        .noneMatch(r -> seen.serves(node.name(), r.member().dataDir()))) {
                     reasons.add(
                             Health.WARN,
                             code,
-                            have
-                                    + (down
-                                            ? ", which is down"
-                                            : ", which is up and does not answer its leader"),
-                            down
-                                    ? "mirach node ls"
-                                    : "see that the nodes reach its raft-address, also with large packets (MTU)",
+                            have + ", on a disk that does not serve",
+                            "mirach disk ls " + node.name(),
                             items);
+                } else {
+                    reasons.add(
+                            Health.WARN,
+                            code,
+                            have + ", which is up and does not answer its leader",
+                            "see that the nodes reach its raft-address, also with large packets (MTU)",
+                            items);
+                }
+            }
             case "REPLICA_STALLED" ->
                     reasons.add(
                             Health.WARN,

@@ -46,7 +46,7 @@ final class HealthReport {
         judgeNodes(nodes);
         NodeObservations seen = reports.observations();
         new LostWrites(image, seen).judge(reasons);
-        new GroupHealth(reasons, seen.stillReplicas()).judge(all, nodes);
+        new GroupHealth(reasons, seen).judge(all, nodes);
         new ReachHealth(seen, reasons).judge(nodes, gateways, groups);
         reports.space().df().rows().forEach(this::judgeRoom);
         reports.slowDisks().forEach(this::judgeSpeed);

@@ -12,6 +12,7 @@ import io.mirach.model.Volume;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.admin.http.Paging;
 import io.mirach.server.admin.leader.ClusterReports;
+import io.mirach.server.admin.leader.DiskReports;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.admin.leader.Outlook;
 import io.mirach.server.cluster.HeartbeatReply;
@@ -50,6 +51,7 @@ public final class StatusAdmin {
     private final StoredBytesSurvey survey;
     private final Supplier<Optional<HeartbeatReply>> lastAnswer;
     private final ClusterClock clock;
+    private final Outlook outlook;
 
     /**
      * @param lastAnswer what the meta leader last said to this node
@@ -61,7 +63,8 @@ public final class StatusAdmin {
             SecurityReport security,
             StoredBytesSurvey survey,
             Supplier<Optional<HeartbeatReply>> lastAnswer,
-            ClusterClock clock) {
+            ClusterClock clock,
+            Outlook outlook) {
         this.leader = leader;
         this.observations = observations;
         this.upgrade = upgrade;
@@ -69,6 +72,7 @@ public final class StatusAdmin {
         this.survey = survey;
         this.lastAnswer = lastAnswer;
         this.clock = clock;
+        this.outlook = outlook;
     }
 
     /** The cluster as this node knows it. */
@@ -129,7 +133,7 @@ public final class StatusAdmin {
     }
 
     /** What would be left without a node, once its groups have told who their members are. */
-    public List<Survival.Group> survival(String node, Outlook outlook) throws InterruptedException {
+    public List<Survival.Group> survival(String node) throws InterruptedException {
         long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(SETTLING_MS);
         while (true) {
             ClusterImage image = leader.readyImage();
@@ -150,6 +154,9 @@ public final class StatusAdmin {
         leader.awaitObserved();
         ClusterImage image = leader.readyImage();
         return HealthReport.of(image, leader.reports(image), leader.name(image))
+                .withReasons(
+                        new DiskHealth(image, leader.level().inForce(), outlook.replaceAfterMs())
+                                .of(new DiskReports(image, observations, outlook).all()))
                 .withReasons(ClockHealth.of(clock.time(), clock.differing()))
                 .with(upgrade.view())
                 .with(security.view());

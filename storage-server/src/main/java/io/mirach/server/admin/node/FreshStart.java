@@ -41,7 +41,7 @@ final class FreshStart {
         Optional<Replica> member =
                 set.holders().stream()
                         .filter(r -> image.nodeOfDataDir(r.dataDir()).isPresent())
-                        .filter(r -> seen.isUp(r.node()))
+                        .filter(r -> seen.serves(r.node(), r.dataDir()))
                         .findFirst();
         return member.or(
                 () ->
@@ -54,6 +54,7 @@ final class FreshStart {
                                                 node.dataDirs().stream()
                                                         .map(DataDir::id)
                                                         .map(dir -> new Replica(node.name(), dir)))
+                                .filter(r -> seen.serves(r.node(), r.dataDir()))
                                 .findFirst());
     }
 

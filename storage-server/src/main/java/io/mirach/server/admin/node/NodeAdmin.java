@@ -332,7 +332,7 @@ public final class NodeAdmin {
     }
 
     /** What a group was before it was recovered with loss is nobody else's to delete. */
-    private void requireNoneReplaced(ClusterImage image, String name, Set<UUID> dirs) {
+    void requireNoneReplaced(ClusterImage image, String name, Set<UUID> dirs) {
         for (PlacementGroup group : image.placementGroups().values()) {
             List<UUID> replaced =
                     group.recovery()
@@ -356,7 +356,7 @@ public final class NodeAdmin {
         }
     }
 
-    private static StorageNode require(ClusterImage image, String name) {
+    static StorageNode require(ClusterImage image, String name) {
         return Optional.ofNullable(image.nodes().get(name))
                 .orElseThrow(
                         () ->
@@ -372,7 +372,7 @@ public final class NodeAdmin {
         leader.awaitObserved();
         ClusterImage image = leader.readyImage();
         require(image, name);
-        List<Survival.Group> groups = statusAdmin.survival(name, outlook);
+        List<Survival.Group> groups = statusAdmin.survival(name);
         List<LossView.Group> views =
                 groups.stream()
                         .map(

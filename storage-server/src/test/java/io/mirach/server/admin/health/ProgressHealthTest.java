@@ -121,7 +121,7 @@ class ProgressHealthTest {
     }
 
     private ClusterSight sight() {
-        return seen.sight(IMAGE, 0, 0);
+        return seen.sight(IMAGE, 0, 0, ClusterLevel.NEWEST);
     }
 
     @Test

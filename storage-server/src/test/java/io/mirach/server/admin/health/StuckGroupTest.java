@@ -11,6 +11,7 @@ import io.mirach.client.transport.EventLoops;
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.client.transport.TransportConfig;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
@@ -153,7 +154,7 @@ class StuckGroupTest {
     }
 
     private ClusterSight sight() {
-        return observations.sight(map.image(), 1, System.currentTimeMillis());
+        return observations.sight(map.image(), 1, System.currentTimeMillis(), ClusterLevel.NEWEST);
     }
 
     private PlacementGroup group() {

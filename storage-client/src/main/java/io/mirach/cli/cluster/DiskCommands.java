@@ -1,0 +1,302 @@
+package io.mirach.cli.cluster;
+
+import io.mirach.admin.AddDiskRequest;
+import io.mirach.admin.AdminCall;
+import io.mirach.admin.AdminClient;
+import io.mirach.admin.DiskClient;
+import io.mirach.admin.DiskDutyRequest;
+import io.mirach.admin.DiskView;
+import io.mirach.admin.Routes;
+import io.mirach.cli.ByteSize;
+import io.mirach.cli.ChangeCommand;
+import io.mirach.cli.ReadCommand;
+import io.mirach.cli.Table;
+import io.mirach.model.Printable;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code mirach disk}. */
+@Command(
+        name = "disk",
+        description = "The disks of storage nodes.",
+        synopsisSubcommandLabel = "COMMAND",
+        subcommands = {
+            DiskCommands.Ls.class,
+            DiskCommands.Add.class,
+            DiskCommands.Drain.class,
+            DiskCommands.Remove.class
+        })
+public final class DiskCommands {
+    @Command(
+            name = "ls",
+            description = "List the disks.",
+            footer = {"", "Examples:", "  mirach disk ls", "  mirach disk ls node-3 -o json"})
+    static final class Ls extends ReadCommand<List<DiskView>> {
+        @Parameters(paramLabel = "NODE", arity = "0..1", description = "Only those of this node.")
+        Optional<String> node = Optional.empty();
+
+        @Override
+        protected AdminCall request() {
+            return AdminCall.get(
+                    node.map(name -> Routes.ofNode(Routes.NODE_DISKS, name)).orElse(Routes.DISKS));
+        }
+
+        @Override
+        protected List<DiskView> fetch(AdminClient client) {
+            DiskClient disks = new DiskClient(client);
+            return node.map(disks::of).orElseGet(disks::all);
+        }
+
+        @Override
+        protected void print(List<DiskView> disks, PrintWriter out) {
+            Table table =
+                    new Table(
+                            "NODE",
+                            "PATH",
+                            "DEVICE",
+                            "STATE",
+                            ">REPLICAS",
+                            ">SIZE",
+                            ">USED",
+                            ">FREE",
+                            "ID");
+            for (DiskView disk : disks) {
+                boolean measured = disk.capacityBytes() > 0;
+                String duty = disk.replicas() == 0 ? ", drained" : ", draining";
+                table.row(
+                        disk.node(),
+                        disk.path(),
+                        disk.device(),
+                        disk.state() + (disk.draining() ? duty : ""),
+                        disk.replicas(),
+                        measured ? ByteSize.format(disk.capacityBytes()) : "",
+                        measured ? ByteSize.format(disk.usedBytes()) : "",
+                        measured ? ByteSize.format(disk.availableBytes()) : "",
+                        idOf(disk));
+            }
+            table.print(out, "");
+        }
+    }
+
+    @Command(
+            name = "add",
+            description = {
+                "Take an empty folder of a node into use, while the node serves.",
+                "Mount the disk first. Replicas then move to it by themselves."
+            },
+            footer = {"", "Example:", "  mirach disk add node-3 /disks/4"})
+    static final class Add extends ChangeCommand {
+        @Parameters(index = "0", paramLabel = "NODE")
+        String node;
+
+        @Parameters(index = "1", paramLabel = "PATH", description = "The folder on that node.")
+        String path;
+
+        @Override
+        protected List<AdminCall> requests() {
+            return List.of(
+                    AdminCall.post(
+                            Routes.ofNode(Routes.NODE_DISKS, node), new AddDiskRequest(path)));
+        }
+
+        @Override
+        protected String check(AdminClient client) {
+            NodeCommands.find(client, node);
+            return "add " + path + " to node " + node + ", if it is an empty folder there";
+        }
+
+        @Override
+        protected void change(AdminClient client, PrintWriter out) throws InterruptedException {
+            String id = idOf(new DiskClient(client).add(node, new AddDiskRequest(path)));
+            DiskView disk =
+                    progress()
+                            .watch(
+                                    () -> find(client, node, id),
+                                    now -> now.state() != DiskView.State.OPENING,
+                                    now -> "the node opens it",
+                                    AdminClient.CHANGE_TIMEOUT);
+            if (disk.state() != DiskView.State.SERVING) {
+                throw new MirachException(
+                                ErrorCode.CONFLICT,
+                                disk.described() + " is added, but its state is " + disk.state())
+                        .withRemedy("mirach status");
+            }
+            out.println(Printable.line(disk.described() + " serves"));
+        }
+    }
+
+    /** A change of a disk that the cluster has. */
+    abstract static class OfDisk extends ChangeCommand {
+        @Parameters(index = "0", paramLabel = "NODE")
+        String node;
+
+        @Parameters(index = "1", paramLabel = "DISK", description = "Its path, device or id.")
+        String disk;
+
+        abstract AdminCall request(UUID id);
+
+        @Override
+        protected final List<AdminCall> requests() {
+            if (disk.matches("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}")) {
+                return List.of(request(UUID.fromString(disk)));
+            }
+            if (api.curl) {
+                throw new MirachException(
+                                ErrorCode.INVALID_ARGUMENT, "with --curl, name the disk by its id")
+                        .withRemedy("mirach disk ls");
+            }
+            return List.of();
+        }
+    }
+
+    @Command(
+            name = "drain",
+            description = {
+                "Move everything off a disk, so that it can be removed.",
+                "Its replicas go to other disks of this node or of others. It works for a disk that"
+                        + " has failed or is missing as well.",
+                "Waits until the disk is empty; interrupted, the order stands."
+            },
+            footer = {
+                "",
+                "Examples:",
+                "  mirach disk drain node-3 /disks/4",
+                "  mirach disk drain node-3 /dev/sdd --cancel"
+            })
+    static final class Drain extends OfDisk {
+        @Option(names = "--no-wait", description = "Only give the order.")
+        boolean noWait;
+
+        @Option(names = "--cancel", description = "Keep the disk in service.")
+        boolean cancel;
+
+        @Override
+        AdminCall request(UUID id) {
+            return AdminCall.post(
+                    Routes.ofDisk(Routes.DISK_DUTY, node, id), new DiskDutyRequest(!cancel));
+        }
+
+        @Override
+        protected String check(AdminClient client) {
+            DiskView found = find(client, node, disk);
+            return cancel
+                    ? "keep " + found.described() + " in service"
+                    : "move "
+                            + Plural.of(found.replicas(), "replica")
+                            + " off "
+                            + found.described();
+        }
+
+        @Override
+        protected void change(AdminClient client, PrintWriter out) throws InterruptedException {
+            DiskView found = find(client, node, disk);
+            String name = Printable.line(found.described());
+            new DiskClient(client)
+                    .setDuty(node, found.id().orElseThrow(), new DiskDutyRequest(!cancel));
+            if (cancel || noWait) {
+                out.println(
+                        name
+                                + (cancel
+                                        ? " is in service"
+                                        : " is being drained; look with 'mirach disk ls'"));
+                return;
+            }
+            leaves(name + " goes on being drained; --cancel takes the order back");
+            // As long as it takes: it depends on how much there is.
+            DiskView last =
+                    progress()
+                            .watch(
+                                    () -> find(client, node, idOf(found)),
+                                    now -> now.replicas() == 0 || !now.draining(),
+                                    Drain::wording,
+                                    Duration.ofDays(365));
+            if (!last.draining()) {
+                throw new MirachException(
+                        ErrorCode.CONFLICT, "the drain of " + found.described() + " was cancelled");
+            }
+            out.println(
+                    name
+                            + " is empty; remove it with 'mirach disk remove "
+                            + node
+                            + " "
+                            + idOf(last)
+                            + "'");
+        }
+
+        private static String wording(DiskView now) {
+            return Plural.of(now.replicas(), "replica")
+                    + " left, "
+                    + now.leaving()
+                    + " moving"
+                    + now.stuck().map(why -> ": " + why).orElse("");
+        }
+    }
+
+    @Command(
+            name = "remove",
+            description = {
+                "Take a disk that holds nothing out of the cluster.",
+                "Refused while it has replicas: drain it first. The node closes it within seconds,"
+                        + " and deletes nothing."
+            },
+            footer = {"", "Example:", "  mirach disk remove node-3 /disks/4"})
+    static final class Remove extends OfDisk {
+        @Override
+        AdminCall request(UUID id) {
+            return AdminCall.delete(Routes.ofDisk(Routes.DISK, node, id));
+        }
+
+        @Override
+        protected String check(AdminClient client) {
+            DiskView found = find(client, node, disk);
+            found.requireEmpty();
+            return "remove " + found.described();
+        }
+
+        @Override
+        protected void change(AdminClient client, PrintWriter out) {
+            DiskView found = find(client, node, disk);
+            new DiskClient(client).remove(node, found.id().orElseThrow());
+            out.println(Printable.line(found.described() + " is removed"));
+        }
+    }
+
+    private static DiskView find(AdminClient client, String node, String word) {
+        String path = word.replaceFirst("(?<=.)/$", "");
+        List<DiskView> found =
+                new DiskClient(client)
+                        .of(node).stream()
+                                .filter(disk -> disk.id().isPresent() && !word.isEmpty())
+                                .filter(
+                                        disk ->
+                                                idOf(disk).equalsIgnoreCase(word)
+                                                        || disk.path().equals(path)
+                                                        || disk.device().equals(word))
+                                .toList();
+        if (found.isEmpty()) {
+            throw new MirachException(
+                            ErrorCode.NO_SUCH_DISK,
+                            "node '" + node + "' has no disk '" + word + "' in use")
+                    .withRemedy("mirach disk ls " + node);
+        }
+        if (found.size() > 1) {
+            throw new MirachException(
+                            ErrorCode.INVALID_ARGUMENT,
+                            "'" + word + "' fits " + found.size() + " disks of node '" + node + "'")
+                    .withRemedy("name one by its id: mirach disk ls " + node);
+        }
+        return found.get(0);
+    }
+
+    private static String idOf(DiskView disk) {
+        return disk.id().map(UUID::toString).orElse("");
+    }
+}

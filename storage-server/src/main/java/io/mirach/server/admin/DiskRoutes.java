@@ -1,0 +1,69 @@
+package io.mirach.server.admin;
+
+import static io.mirach.server.admin.http.HttpMessages.answer;
+import static io.mirach.server.admin.http.HttpMessages.body;
+import static io.mirach.server.admin.http.HttpMessages.nodeName;
+
+import io.javalin.http.HandlerType;
+import io.mirach.admin.AddDiskRequest;
+import io.mirach.admin.DiskDutyRequest;
+import io.mirach.admin.DiskView;
+import io.mirach.admin.Routes;
+import io.mirach.model.trust.Permission;
+import io.mirach.server.admin.http.Paging;
+import java.util.Comparator;
+import java.util.List;
+import java.util.UUID;
+
+/** The admin API's routes about single disks. */
+final class DiskRoutes {
+    private DiskRoutes() {}
+
+    static void add(ApiRoutes routes, NodeControl node) {
+        routes.list(
+                Routes.DISKS,
+                Permission.OBSERVE,
+                (admin, request) ->
+                        Paging.byName(request, sorted(admin.diskAdmin().all()), DiskRoutes::place));
+        routes.get(
+                Routes.NODE_DISKS,
+                Permission.OBSERVE,
+                (admin, request) -> sorted(admin.diskAdmin().of(nodeName(request))));
+        routes.post(
+                Routes.NODE_DISKS,
+                Permission.ADMINISTER,
+                (admin, request) ->
+                        admin.diskAdmin()
+                                .add(nodeName(request), body(request, AddDiskRequest.class)));
+        routes.post(
+                Routes.DISK_DUTY,
+                Permission.MAINTAIN,
+                (admin, request) ->
+                        admin.diskAdmin()
+                                .setDuty(
+                                        nodeName(request),
+                                        request.pathParam("id"),
+                                        body(request, DiskDutyRequest.class)));
+        routes.delete(
+                Routes.DISK,
+                Permission.ADMINISTER,
+                (admin, request) ->
+                        admin.diskAdmin().remove(nodeName(request), request.pathParam("id")));
+        routes.here(
+                HandlerType.POST,
+                Routes.NODE_PREPARE_DISK,
+                Permission.REPLICATE,
+                request ->
+                        answer(
+                                request,
+                                node.prepareDir(body(request, AddDiskRequest.class).path())));
+    }
+
+    private static List<DiskView> sorted(List<DiskView> disks) {
+        return disks.stream().sorted(Comparator.comparing(DiskRoutes::place)).toList();
+    }
+
+    private static String place(DiskView disk) {
+        return disk.node() + " " + disk.path() + " " + disk.id().map(UUID::toString).orElse("");
+    }
+}
