@@ -229,7 +229,18 @@ public record PgView(
      * @param doneBytes of this round
      * @param totalBytes of this round
      * @param secondsLeft of this round; -1 if unknown
+     * @param problem why the last attempt failed; it is tried again
      */
     public record Backfill(
-            int round, long doneBytes, long totalBytes, long bytesPerSecond, long secondsLeft) {}
+            int round,
+            long doneBytes,
+            long totalBytes,
+            long bytesPerSecond,
+            long secondsLeft,
+            Optional<String> problem) {
+        public Backfill(
+                int round, long doneBytes, long totalBytes, long bytesPerSecond, long secondsLeft) {
+            this(round, doneBytes, totalBytes, bytesPerSecond, secondsLeft, Optional.empty());
+        }
+    }
 }

@@ -147,8 +147,23 @@ public record StatusView(
      * @param healthy a leader, and every member in reach of its log
      * @param degraded a leader, and a member missing or behind
      * @param unserved no leader
+     * @param copying empty while no replica is being brought up
      */
-    public record PgCounts(int total, int healthy, int degraded, int unserved) {}
+    public record PgCounts(
+            int total, int healthy, int degraded, int unserved, Optional<Copying> copying) {
+        public PgCounts(int total, int healthy, int degraded, int unserved) {
+            this(total, healthy, degraded, unserved, Optional.empty());
+        }
+    }
+
+    /**
+     * The replicas that are copied from their leaders. The figures are of the rounds under way.
+     *
+     * @param waiting further replicas, which the figures leave out
+     * @param secondsLeft of the slowest; -1 if unknown
+     */
+    public record Copying(
+            int replicas, int waiting, long doneBytes, long leftBytes, long secondsLeft) {}
 
     /**
      * @param provisionedBytes the sum of the volumes' sizes

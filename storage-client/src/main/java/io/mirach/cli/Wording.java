@@ -23,7 +23,7 @@ public final class Wording {
     /** {@code backfill 43 %, 12 MiB/s, 180 s left}. */
     public static String of(PgView.Backfill backfill) {
         if (backfill.round() == 0) {
-            return "waits for backfill";
+            return "waits for backfill" + backfill.problem().map(why -> ": " + why).orElse("");
         }
         long percent =
                 backfill.totalBytes() == 0

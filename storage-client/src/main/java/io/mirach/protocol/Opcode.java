@@ -71,7 +71,11 @@ public enum Opcode {
     /** What time it is at the receiver, a member of the meta group. */
     READ_CLOCK(68, Permission.REPLICATE),
     /** Delete the log that the receiver keeps of an outvoted replica. */
-    DISCARD_OUTVOTED(72, Permission.REPLICATE);
+    DISCARD_OUTVOTED(72, Permission.REPLICATE),
+    /** Begin a round of a copy in place; BACKFILL_READ and BACKFILL_CLOSE follow. */
+    BACKFILL_ROUND(81, Permission.REPLICATE),
+    /** How much a group that the receiver leads needs a replica that is brought up. */
+    BACKFILL_NEED(82, Permission.REPLICATE);
 
     private final int number;
     private final Permission permission;

@@ -74,7 +74,12 @@ class ReadCommandsTest extends CliOnFakeServer {
                 41,
                 new StatusView.Capacity(60L << 30, 3L << 30, 50L << 30),
                 List.of(NODE_1, NODE_2),
-                new StatusView.PgCounts(3, 2, 1, 0),
+                new StatusView.PgCounts(
+                        3,
+                        2,
+                        1,
+                        0,
+                        Optional.of(new StatusView.Copying(1, 2, 1L << 30, 3L << 30, 180))),
                 new StatusView.VolumeCounts(1, 1, 10L << 30),
                 List.of(GATEWAY),
                 List.of(DEMO));
@@ -130,6 +135,7 @@ class ReadCommandsTest extends CliOnFakeServer {
 
                         storage
                           pgs          3: 2 healthy, 1 degraded
+                          copying      1 replica: 1 GiB done, 3 GiB and 3 min left; 2 waiting
                           volumes      1, 1 attached; 10 GiB provisioned
                           capacity     3 GiB used, 50 GiB free of 60 GiB raw
 

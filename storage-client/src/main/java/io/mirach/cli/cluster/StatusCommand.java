@@ -148,6 +148,7 @@ public final class StatusCommand extends ReadCommand<StatusView> {
                         + " healthy"
                         + (pgs.degraded() > 0 ? ", " + pgs.degraded() + " degraded" : "")
                         + (pgs.unserved() > 0 ? ", " + pgs.unserved() + " NOT SERVED" : ""));
+        pgs.copying().ifPresent(copying -> out.println("  copying      " + copying(copying)));
         out.println(
                 "  volumes      "
                         + volumes.total()
@@ -164,6 +165,22 @@ public final class StatusCommand extends ReadCommand<StatusView> {
                         + " free of "
                         + ByteSize.format(capacity.totalBytes())
                         + " raw");
+    }
+
+    private static String copying(StatusView.Copying copying) {
+        if (copying.replicas() == 0) {
+            return copying.waiting() + " waiting";
+        }
+        return copying.replicas()
+                + (copying.replicas() == 1 ? " replica: " : " replicas: ")
+                + ByteSize.format(copying.doneBytes())
+                + " done, "
+                + ByteSize.format(copying.leftBytes())
+                + (copying.secondsLeft() < 0
+                        ? ""
+                        : " and " + Wording.age(1000 * copying.secondsLeft()))
+                + " left"
+                + (copying.waiting() > 0 ? "; " + copying.waiting() + " waiting" : "");
     }
 
     private static void printAttachments(List<AttachmentView> attachments, PrintWriter out) {

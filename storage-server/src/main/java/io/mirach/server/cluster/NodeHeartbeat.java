@@ -239,6 +239,8 @@ public record NodeHeartbeat(
      * @param round which round is under way; 0 while it waits for its turn
      * @param doneBlocks of this round
      * @param totalBlocks of this round
+     * @param mixed whether it is partly overwritten; empty from releases below level 4
+     * @param problem why its last attempt failed
      */
     public record Backfill(
             UUID dataDir,
@@ -246,7 +248,9 @@ public record NodeHeartbeat(
             int round,
             long doneBlocks,
             long totalBlocks,
-            long bytesPerSecond) {
+            long bytesPerSecond,
+            Optional<Boolean> mixed,
+            Optional<String> problem) {
         public Backfill {
             Objects.requireNonNull(dataDir, "dataDir");
             Objects.requireNonNull(raftGroupId, "raftGroupId");

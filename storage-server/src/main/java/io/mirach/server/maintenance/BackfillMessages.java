@@ -3,15 +3,21 @@ package io.mirach.server.maintenance;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.raft.LogPosition;
+import io.mirach.raft.ReplicaStatus;
 import io.mirach.server.store.copy.StatePage;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import java.time.Duration;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import java.util.zip.CRC32C;
 
 /** What a replica that is brought up and its source say to each other. */
 final class BackfillMessages {
+    /** Opening a round takes seconds per TiB. */
+    static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(60);
+
     private static final int PAGE_FORMAT = 1;
     private static final int MAX_KEY_BYTES = 255;
 
@@ -41,7 +47,71 @@ final class BackfillMessages {
         }
     }
 
-    /** BACKFILL_READ: the next page. Answered with a page. */
+    /**
+     * BACKFILL_ROUND: as {@link Open}, for a round of a copy in place.
+     *
+     * @param request where the replica stands, in the store's words
+     * @param lastRoundBytes a round of fewer is read at one position
+     */
+    record Round(
+            UUID source, UUID raftGroupId, UUID replica, byte[] request, long lastRoundBytes) {}
+
+    /**
+     * @param configurationIndex of the group's members
+     * @param bytes that are to come
+     */
+    record RoundOpened(
+            long session,
+            LogPosition position,
+            long configurationIndex,
+            long bytes,
+            byte[] opening) {}
+
+    /**
+     * BACKFILL_NEED: asked every second while a replica waits or is copied.
+     *
+     * @param writeBytesPerSecond what the group may write meanwhile; 0 for no bound
+     */
+    record AskNeed(UUID source, UUID raftGroupId, UUID replica, long writeBytesPerSecond) {}
+
+    /**
+     * How much a group needs a replica.
+     *
+     * @param copies the other voters that take its writes
+     * @param urgent whether it has no majority without the replica
+     * @param syncMs of the leader's disk
+     */
+    record Need(int copies, boolean urgent, long syncMs) {
+        static final Need UNKNOWN = new Need(Integer.MAX_VALUE, false, 0);
+        private static final long IN_CONTACT_MS = 3_000;
+
+        static Need of(ReplicaStatus leader, UUID replica, long syncMs) {
+            Set<UUID> voters = leader.members().voters();
+            int copies = 1;
+            for (ReplicaStatus.Follower other : leader.followers()) {
+                if (voters.contains(other.peer())
+                        && !other.peer().equals(replica)
+                        && !other.needsBackfill()
+                        && other.matchIndex() >= 0
+                        && other.lastContactMs() <= IN_CONTACT_MS) {
+                    copies++;
+                }
+            }
+            return new Need(
+                    copies, voters.contains(replica) && 2 * copies <= voters.size(), syncMs);
+        }
+
+        /** The lowest goes first. */
+        int rank() {
+            return urgent ? 0 : copies;
+        }
+    }
+
+    /**
+     * BACKFILL_READ. Answered with a page.
+     *
+     * @param from its first key; in a copy in place, the store's request for it
+     */
     record Read(long session, byte[] from) {
         Read {
             Objects.requireNonNull(from, "from");

@@ -4,22 +4,31 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Frame;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
-import io.mirach.protocol.Opcode;
-import io.mirach.raft.LogPosition;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.raft.ReplicatedLog;
+import io.mirach.raft.ReplicatedLog.LogPin;
 import io.mirach.server.chunk.ChunkStateMachine;
-import io.mirach.server.chunk.DamageListener;
+import io.mirach.server.maintenance.BackfillMessages.AskNeed;
+import io.mirach.server.maintenance.BackfillMessages.Close;
+import io.mirach.server.maintenance.BackfillMessages.Need;
+import io.mirach.server.maintenance.BackfillMessages.Open;
+import io.mirach.server.maintenance.BackfillMessages.Opened;
+import io.mirach.server.maintenance.BackfillMessages.Read;
+import io.mirach.server.maintenance.BackfillMessages.Round;
+import io.mirach.server.maintenance.BackfillMessages.RoundOpened;
+import io.mirach.server.maintenance.SourceSession.Pages;
 import io.mirach.server.metadata.MetadataStateMachine;
+import io.mirach.server.store.copy.CopySource;
 import io.mirach.server.store.copy.StateExport;
 import io.mirach.server.store.copy.StatePage;
 import io.mirach.server.store.failure.DamagedBlockException;
 import io.mirach.server.store.failure.StoreException;
-import io.mirach.server.transport.RequestHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
-import java.util.Iterator;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -29,312 +38,253 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
-import java.util.function.LongSupplier;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives the state of the groups that this node leads to replicas that the log cannot help. A
- * session holds the state as of one log position, and the log behind it: until the replica has
- * caught up by that, or the log takes half of what is free on the disk. Thread-safe; never blocks
- * its caller.
+ * Gives the state of the groups that one data dir leads to replicas that the log cannot help: two
+ * at a time, those with the fewest copies first. Thread-safe; never blocks its caller.
  */
-public final class BackfillSource {
+final class BackfillSource {
     private static final Logger LOG = LoggerFactory.getLogger(BackfillSource.class);
-    private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(60);
-    private static final long SWEEP_MS = 1_000;
-    private static final int MAX_SESSIONS = 8;
-    // So near to its leader, a replica needs nothing that the log would not keep anyway.
-    private static final long CAUGHT_UP_BYTES = 8 << 20;
+    private static final int MAX_COPIES = 2;
     private static final int PAGE_BYTES =
             Frame.MAX_BODY_BYTES - BackfillMessages.pageOverheadBytes();
 
-    /** A group's whole state as of one entry. */
-    interface Export extends AutoCloseable {
-        LogPosition position();
-
-        /** How many blocks changed after an entry. */
-        long countBlocks(long since);
-
-        /** See {@link StateExport#read(byte[], long, int, ByteBufAllocator)}. */
-        StatePage read(byte[] from, long since, int maxBytes, ByteBufAllocator allocator);
-
-        @Override
-        void close();
-    }
-
-    /** A group that this node holds. */
-    public record Held(Supplier<Export> state, ReplicatedLog<?> log, LongSupplier freeBytes) {
-        /** A placement group. */
-        public static Held of(
-                ChunkStateMachine machine, ReplicatedLog<?> log, LongSupplier freeBytes) {
-            return new Held(() -> new BlocksExport(machine.export()), log, freeBytes);
-        }
-
-        /** The meta group. */
-        public static Held of(
-                MetadataStateMachine machine, ReplicatedLog<?> log, LongSupplier freeBytes) {
-            return new Held(() -> new MapExport(machine.export()), log, freeBytes);
-        }
-    }
-
-    private record BlocksExport(StateExport export) implements Export {
-        @Override
-        public LogPosition position() {
-            return export.position();
-        }
-
-        @Override
-        public long countBlocks(long since) {
-            return export.countBlocks(since);
-        }
-
-        @Override
-        public StatePage read(byte[] from, long since, int maxBytes, ByteBufAllocator allocator) {
-            return export.read(from, since, maxBytes, allocator);
-        }
-
-        @Override
-        public void close() {
-            export.close();
-        }
-    }
-
-    /** Finds them. */
-    public interface Groups {
-        Optional<Held> find(UUID dataDir, UUID raftGroupId);
-    }
-
-    /** A replica that is brought up. Fields that change are guarded by this. */
-    private static final class Session {
-        final BackfillMessages.Open order;
-        final Held group;
-        final Export export;
-        final ReplicatedLog.LogPin pin;
-        long usedNanos;
-        long matchIndex = -1;
-        boolean reading = true;
-
-        Session(BackfillMessages.Open order, Held group, Export export, long nowNanos) {
-            this.order = order;
-            this.group = group;
-            this.export = export;
-            this.usedNanos = nowNanos;
-            LongSupplier free = group.freeBytes();
-            this.pin = group.log().pin(export.position().index(), () -> free.getAsLong() / 2);
-        }
-
-        synchronized void used(long nowNanos) {
-            usedNanos = nowNanos;
-        }
-
-        /** Whether the state, and later only the log, is still needed. */
-        synchronized boolean isNeeded(long nowNanos) {
-            ReplicaStatus status = group.log().status();
-            if (!reading) {
-                if (status.role() != ReplicaStatus.Role.LEADER) {
-                    return false;
-                }
-                long match =
-                        status.followers().stream()
-                                .filter(f -> f.peer().equals(order.replica()))
-                                .mapToLong(ReplicaStatus.Follower::matchIndex)
-                                .findFirst()
-                                .orElse(-1);
-                if (bytesBehind(status, match) <= CAUGHT_UP_BYTES) {
-                    return false;
-                }
-                if (match > matchIndex) {
-                    matchIndex = match;
-                    usedNanos = nowNanos;
-                }
-            }
-            return nowNanos - usedNanos < IDLE_NANOS;
-        }
-
-        private static long bytesBehind(ReplicaStatus leader, long matchIndex) {
-            long entries = Math.max(1, leader.commitIndex() - leader.logStartIndex() + 1);
-            double behind = Math.max(0, leader.commitIndex() - matchIndex);
-            return (long) (leader.logBytes() * Math.min(1, behind / entries));
-        }
-
-        synchronized void endReading(long nowNanos) {
-            reading = false;
-            usedNanos = nowNanos;
-            export.close();
-        }
-
-        void close() {
-            export.close();
-            pin.close();
-        }
-    }
-
-    private final Groups groups;
-    private final Function<UUID, DamageListener> damageOfDir;
-    private final ScheduledExecutorService thread;
-    private final LongSupplier nanoTime;
+    private final Backfills.Dir dir;
     private final ByteBufAllocator allocator;
-    private final Map<Long, Session> sessions = new ConcurrentHashMap<>();
+    private final ScheduledExecutorService threads;
+    private final Map<Long, SourceSession> sessions = new ConcurrentHashMap<>();
 
-    /**
-     * @param thread where reading blocks; not closed here
-     */
-    public BackfillSource(
-            Groups groups,
-            Function<UUID, DamageListener> damageOfDir,
-            ScheduledExecutorService thread,
-            LongSupplier nanoTime,
-            ByteBufAllocator allocator) {
-        this.groups = groups;
-        this.damageOfDir = damageOfDir;
-        this.thread = thread;
-        this.nanoTime = nanoTime;
+    BackfillSource(Backfills.Dir dir, ByteBufAllocator allocator) {
+        this.dir = dir;
         this.allocator = allocator;
+        this.threads = Backfills.threads("backfill-source", dir, MAX_COPIES);
     }
 
-    /** Begins to look after sessions that nobody ends; ends with the thread. */
-    public void start() {
-        thread.scheduleWithFixedDelay(this::sweep, SWEEP_MS, SWEEP_MS, TimeUnit.MILLISECONDS);
+    boolean serves(long session) {
+        return sessions.containsKey(session);
     }
 
-    /** The opcodes that this answers. */
-    public Map<Opcode, RequestHandler> handlers() {
-        return Map.of(
-                Opcode.BACKFILL_OPEN,
-                (caller, body) -> {
-                    BackfillMessages.Open order =
-                            JsonBody.decode(body, BackfillMessages.Open.class);
-                    return later(() -> JsonBody.encode(open(order), allocator));
-                },
-                Opcode.BACKFILL_READ,
-                (caller, body) -> {
-                    BackfillMessages.Read read = JsonBody.decode(body, BackfillMessages.Read.class);
-                    return later(() -> BackfillMessages.encode(read(read), allocator));
-                },
-                Opcode.BACKFILL_CLOSE,
-                (caller, body) -> {
-                    BackfillMessages.Close close =
-                            JsonBody.decode(body, BackfillMessages.Close.class);
-                    return later(() -> close(close));
-                });
+    CompletableFuture<ByteBuf> open(Open order) {
+        return later(
+                () ->
+                        admit(
+                                order.raftGroupId(),
+                                order.replica(),
+                                (log, pin) -> begin(order, log, pin)));
     }
 
-    private CompletableFuture<ByteBuf> later(Supplier<ByteBuf> work) {
-        try {
-            return CompletableFuture.supplyAsync(work, thread);
-        } catch (RejectedExecutionException e) {
-            return CompletableFuture.failedFuture(
-                    new MirachException(ErrorCode.SHUTTING_DOWN, "this node is stopping", e));
-        }
+    CompletableFuture<ByteBuf> open(Round order) {
+        return later(
+                () ->
+                        admit(
+                                order.raftGroupId(),
+                                order.replica(),
+                                (log, pin) -> begin(order, log, pin)));
     }
 
-    // ---- On the thread ----
-
-    private BackfillMessages.Opened open(BackfillMessages.Open order) {
-        Held group =
-                groups.find(order.source(), order.raftGroupId())
-                        .orElseThrow(
-                                () ->
-                                        new MirachException(
-                                                ErrorCode.NO_SUCH_PLACEMENT_GROUP,
-                                                "group " + order.raftGroupId() + " is not here"));
-        ReplicaStatus status = group.log().status();
-        if (status.role() != ReplicaStatus.Role.LEADER) {
-            throw MirachException.notLeader(status.leader());
-        }
-        // One that comes again has lost its session.
-        sessions.forEach(
-                (id, session) -> {
-                    if (session.order.raftGroupId().equals(order.raftGroupId())
-                            && session.order.replica().equals(order.replica())) {
-                        end(id);
+    CompletableFuture<ByteBuf> need(AskNeed ask) {
+        return later(
+                () -> {
+                    ReplicaStatus status = led(ask.raftGroupId()).status();
+                    if (ask.writeBytesPerSecond() > 0) {
+                        dir.host()
+                                .copyControl(ask.raftGroupId())
+                                .ifPresent(raft -> raft.slowWrites(ask.writeBytesPerSecond()));
                     }
+                    long syncMs = dir.host().syncTime().toMillis();
+                    return JsonBody.encode(Need.of(status, ask.replica(), syncMs), allocator);
                 });
-        if (sessions.size() >= MAX_SESSIONS) {
-            throw new MirachException(
-                    ErrorCode.BACK_PRESSURED, MAX_SESSIONS + " backfills are served already");
-        }
-        return reading(order, () -> begin(order, group));
     }
 
-    private BackfillMessages.Opened begin(BackfillMessages.Open order, Held group) {
-        Export export = group.state().get();
+    CompletableFuture<ByteBuf> read(Read read) {
+        return later(
+                () -> {
+                    SourceSession session =
+                            session(read.session()).orElseThrow(BackfillSource::ended);
+                    return BackfillMessages.encode(
+                            reading(session.log.groupId(), () -> session.read(read.from())),
+                            allocator);
+                });
+    }
+
+    CompletableFuture<ByteBuf> close(Close close) {
+        return later(
+                () -> {
+                    session(close.session()).ifPresent(SourceSession::endReading);
+                    return Unpooled.EMPTY_BUFFER;
+                });
+    }
+
+    /** What the sessions hold goes with the stores. */
+    void stop() {
+        threads.shutdown();
+    }
+
+    static MirachException ended() {
+        return new MirachException(ErrorCode.NOT_READY, "its leader has ended this round");
+    }
+
+    /** Answers also if the disk hangs: the connection serves other dirs too. */
+    private CompletableFuture<ByteBuf> later(Supplier<ByteBuf> work) {
+        CompletableFuture<ByteBuf> answer = new CompletableFuture<>();
         try {
-            LogPosition position = export.position();
-            long blocks = export.countBlocks(order.since());
-            long id = ThreadLocalRandom.current().nextLong();
-            sessions.put(id, new Session(order, group, export, nanoTime.getAsLong()));
-            LOG.info(
-                    "data dir {} is brought up in group {}: {} blocks as of entry {}",
-                    order.replica(),
-                    order.raftGroupId(),
-                    blocks,
-                    position.index());
-            return new BackfillMessages.Opened(id, position, blocks);
+            CompletableFuture.supplyAsync(work, threads)
+                    .whenComplete(
+                            (body, failure) -> {
+                                if (failure != null) {
+                                    answer.completeExceptionally(failure);
+                                } else if (!answer.complete(body)) {
+                                    body.release();
+                                }
+                            });
+        } catch (RejectedExecutionException e) {
+            answer.completeExceptionally(
+                    new MirachException(ErrorCode.SHUTTING_DOWN, "this data dir is stopping", e));
+        }
+        return answer.orTimeout(BackfillMessages.ANSWER_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    }
+
+    // ---- On the threads ----
+
+    private Optional<SourceSession> session(long id) {
+        return Optional.ofNullable(sessions.get(id));
+    }
+
+    /** It need not have committed anything: it may need the very replica that asks. */
+    private ReplicatedLog<?> led(UUID group) {
+        ReplicatedLog<?> log = dir.host().log(group).orElseThrow(() -> notHere(group));
+        if (!log.leads()) {
+            throw MirachException.notLeader(log.leader());
+        }
+        return log;
+    }
+
+    private ChunkStateMachine machine(UUID group) {
+        return dir.chunkMachine(group).orElseThrow(() -> notHere(group));
+    }
+
+    private static MirachException notHere(UUID group) {
+        return new MirachException(
+                ErrorCode.NO_SUCH_PLACEMENT_GROUP, "group " + group + " is not here");
+    }
+
+    private synchronized ByteBuf admit(
+            UUID group, UUID replica, BiFunction<ReplicatedLog<?>, LogPin, Object> begin) {
+        ReplicatedLog<?> log = led(group);
+        // One that comes again is done with its session, or has lost it.
+        for (SourceSession session : sessions.values()) {
+            if (session.log.groupId().equals(group) && session.replica.equals(replica)) {
+                end(session);
+            }
+        }
+        if (dir.metaGroup(group).isEmpty()) {
+            makeWay(Need.of(log.status(), replica, 0).rank());
+        }
+        // First: finding out what changed may take longer than the log is kept.
+        LogPin pin = log.pin(log.applied().index(), () -> dir.space().freeBytes() / 2);
+        try {
+            return JsonBody.encode(reading(group, () -> begin.apply(log, pin)), allocator);
         } catch (RuntimeException e) {
-            export.close();
+            pin.close();
             throw e;
         }
     }
 
-    private StatePage read(BackfillMessages.Read read) {
-        Session session = sessions.get(read.session());
-        if (session == null) {
-            throw new MirachException(ErrorCode.NOT_READY, "this backfill has ended");
+    private void makeWay(int rank) {
+        List<SourceSession> copies =
+                sessions.values().stream()
+                        .filter(s -> s.isReading() && dir.metaGroup(s.log.groupId()).isEmpty())
+                        .toList();
+        if (copies.size() >= MAX_COPIES) {
+            SourceSession least =
+                    Collections.max(copies, Comparator.comparingInt(SourceSession::rank));
+            if (least.rank() <= rank) {
+                throw new MirachException(
+                        ErrorCode.BACK_PRESSURED, "its leader's disk gives two other copies");
+            }
+            end(least);
         }
-        session.used(nanoTime.getAsLong());
-        return reading(
-                session.order,
-                () ->
-                        session.export.read(
-                                read.from(), session.order.since(), PAGE_BYTES, allocator));
     }
 
-    private <T> T reading(BackfillMessages.Open order, Supplier<T> work) {
+    private RoundOpened begin(Round order, ReplicatedLog<?> log, LogPin pin) {
+        CopySource copy = machine(log.groupId()).giveCopy(order.request(), order.lastRoundBytes());
+        if (!copy.isLast()) {
+            pin.close();
+        }
+        Pages pages =
+                new Pages(
+                        request -> new StatePage(new byte[0], copy.answer(request, allocator)),
+                        copy::close);
+        return new RoundOpened(
+                add(new SourceSession(log, order.replica(), pages, pin)),
+                copy.position(),
+                log.status().configurationIndex(),
+                copy.bytes(),
+                copy.opening());
+    }
+
+    private Opened begin(Open order, ReplicatedLog<?> log, LogPin pin) {
+        Optional<MetadataStateMachine> meta = dir.metaGroup(log.groupId());
+        if (meta.isPresent()) {
+            MapExport map = new MapExport(meta.get().export());
+            Pages pages = new Pages(from -> map.read(from, PAGE_BYTES, allocator), () -> {});
+            return new Opened(
+                    add(new SourceSession(log, order.replica(), pages, pin)), map.position(), 0);
+        }
+        StateExport state = machine(log.groupId()).export();
+        Pages pages =
+                new Pages(
+                        from -> state.read(from, order.since(), PAGE_BYTES, allocator),
+                        state::close);
+        try {
+            long blocks = state.countBlocks(order.since());
+            return new Opened(
+                    add(new SourceSession(log, order.replica(), pages, pin)),
+                    state.position(),
+                    blocks);
+        } catch (RuntimeException e) {
+            state.close();
+            throw e;
+        }
+    }
+
+    private <T> T reading(UUID group, Supplier<T> work) {
         try {
             return work.get();
         } catch (DamagedBlockException e) {
-            // The next leader may have it whole.
-            damageOfDir
-                    .apply(order.source())
-                    .damaged(order.raftGroupId(), e.layer(), e.block(), e.getMessage());
+            // The round goes on at this block once it is repaired, or from the next leader.
+            machine(group).damageListener().damaged(group, e.layer(), e.block(), e.getMessage());
             throw new MirachException(ErrorCode.DAMAGED_BLOCK, e.getMessage(), e);
         } catch (StoreException e) {
             throw new MirachException(ErrorCode.NOT_READY, e.getMessage(), e);
         }
     }
 
-    private ByteBuf close(BackfillMessages.Close close) {
-        Session session = sessions.get(close.session());
-        if (session != null) {
-            session.endReading(nanoTime.getAsLong());
-        }
-        return Unpooled.EMPTY_BUFFER;
+    private long add(SourceSession session) {
+        long id = ThreadLocalRandom.current().nextLong();
+        sessions.put(id, session);
+        look(session);
+        return id;
     }
 
-    private void sweep() {
-        for (Iterator<Map.Entry<Long, Session>> each = sessions.entrySet().iterator();
-                each.hasNext(); ) {
-            Map.Entry<Long, Session> entry = each.next();
-            boolean needed;
-            try {
-                needed = entry.getValue().isNeeded(nanoTime.getAsLong());
-            } catch (RuntimeException closing) {
-                LOG.debug("a group that was read from is gone", closing);
-                needed = false;
+    private void look(SourceSession session) {
+        try {
+            if (sessions.containsValue(session) && session.isNeeded()) {
+                threads.schedule(() -> look(session), 1, TimeUnit.SECONDS);
+                return;
             }
-            if (!needed) {
-                end(entry.getKey());
-            }
+        } catch (RuntimeException closing) {
+            LOG.debug("a group that was read from is gone", closing);
         }
+        end(session);
     }
 
-    private void end(Long id) {
-        Session session = sessions.remove(id);
-        if (session != null) {
+    private void end(SourceSession session) {
+        if (sessions.values().remove(session)) {
             session.close();
         }
     }

@@ -13,7 +13,7 @@ import java.util.Arrays;
  * The meta group's state as pages: pieces of its bytes. They are read once, in order; the key to go
  * on with is the offset.
  */
-final class MapExport implements BackfillSource.Export {
+final class MapExport {
     private final LogPosition position;
     private final MetaStateCopy.Encoder encoder;
     private long offset;
@@ -23,18 +23,11 @@ final class MapExport implements BackfillSource.Export {
         this.encoder = new MetaStateCopy.Encoder(copy);
     }
 
-    @Override
-    public LogPosition position() {
+    LogPosition position() {
         return position;
     }
 
-    @Override
-    public long countBlocks(long since) {
-        return 0;
-    }
-
-    @Override
-    public StatePage read(byte[] from, long since, int maxBytes, ByteBufAllocator allocator) {
+    synchronized StatePage read(byte[] from, int maxBytes, ByteBufAllocator allocator) {
         if (!Arrays.equals(from, key())) {
             throw new MirachException(
                     ErrorCode.CONFLICT, "the pages of the cluster map are read in their order");
@@ -49,7 +42,4 @@ final class MapExport implements BackfillSource.Export {
     private byte[] key() {
         return offset == 0 ? new byte[0] : ByteBuffer.allocate(Long.BYTES).putLong(offset).array();
     }
-
-    @Override
-    public void close() {}
 }

@@ -95,7 +95,7 @@ public final class ClusterMember implements AutoCloseable {
         this.links = ClusterLinks.open(clusterId, self, map, loops, security);
         opened.push(links::close);
 
-        this.replicas = new ReplicaServices(config, links, threads, metrics);
+        this.replicas = new ReplicaServices(config, identity::level, links, threads, metrics);
         this.meta =
                 new MetaGroup(
                         () -> replicas.groups().flatMap(HostedGroups::metaLog), links.routing());

@@ -8,7 +8,6 @@ import io.mirach.raft.PeerConnections;
 import io.mirach.raft.RaftHost;
 import io.mirach.raft.RaftHostConfig;
 import io.mirach.raft.ReadLease;
-import io.mirach.raft.ReplicatedLog;
 import io.mirach.raft.ReplicatedStateMachine;
 import io.mirach.raft.StateDamagedException;
 import io.mirach.raft.ratis.RatisHost;
@@ -24,9 +23,9 @@ import io.mirach.server.store.MetaStore;
 import io.mirach.server.store.StoreMemory;
 import io.mirach.server.store.copy.ChangeJournal;
 import io.mirach.server.store.copy.StateExport;
-import io.mirach.server.store.copy.StateImport;
 import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.space.Room;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,7 +44,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** One data dir at work: its stores, its Raft host and the state machines between. Thread-safe. */
-final class HostedDir implements Backfills.Target, AutoCloseable {
+final class HostedDir implements Backfills.Dir, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HostedDir.class);
     // The log kept for followers that lag: this share of the disk over all groups of the dir.
     private static final int RETENTION_SHARE = 20;
@@ -81,7 +80,6 @@ final class HostedDir implements Backfills.Target, AutoCloseable {
     private final Map<UUID, ReplicatedStateMachine<?>> machines = new ConcurrentHashMap<>();
     private final RaftHost host;
     private final Optional<String> outvotedAtStart;
-    private volatile boolean started;
     private volatile CompletableFuture<Void> jobsCancelled =
             CompletableFuture.completedFuture(null);
 
@@ -112,9 +110,8 @@ final class HostedDir implements Backfills.Target, AutoCloseable {
                                 @Override
                                 public void replicaNeedsBackfill(
                                         UUID groupId, LogPosition firstAvailable) {
-                                    if (started) { // Told again in a second.
-                                        around.backfills().needed(HostedDir.this, groupId);
-                                    }
+                                    around.backfills()
+                                            .needed(HostedDir.this, groupId, firstAvailable);
                                 }
                             });
         } catch (IOException | RuntimeException e) {
@@ -136,7 +133,6 @@ final class HostedDir implements Backfills.Target, AutoCloseable {
             close();
             throw e;
         }
-        started = true;
         around.backfills().watch(this);
     }
 
@@ -258,7 +254,8 @@ final class HostedDir implements Backfills.Target, AutoCloseable {
         return reports;
     }
 
-    RaftHost host() {
+    @Override
+    public RaftHost host() {
         return host;
     }
 
@@ -267,17 +264,13 @@ final class HostedDir implements Backfills.Target, AutoCloseable {
         return stores.room();
     }
 
-    /** What is free on the disk. */
-    long freeBytes() {
-        try {
-            return Files.getFileStore(path).getUsableSpace();
-        } catch (IOException e) {
-            LOG.warn("cannot measure the disk of {}: {}", path, e.toString());
-            return 0;
-        }
-    }
+    // ---- Backfills.Dir ----
 
-    // ---- Backfills.Target ----
+    @Override
+    public Backfills.Space space() {
+        File dir = path.toFile();
+        return new Backfills.Space(dir.getTotalSpace() - dir.getFreeSpace(), dir.getUsableSpace());
+    }
 
     @Override
     public UUID dataDir() {
@@ -285,13 +278,8 @@ final class HostedDir implements Backfills.Target, AutoCloseable {
     }
 
     @Override
-    public Optional<UUID> leader(UUID raftGroupId) {
-        return host.log(raftGroupId).flatMap(ReplicatedLog::leader);
-    }
-
-    @Override
-    public Optional<StateImport> importOf(UUID raftGroupId) {
-        return chunkMachine(raftGroupId).map(machine -> stores.importOf(raftGroupId));
+    public ChunkStores stores() {
+        return stores;
     }
 
     @Override
@@ -301,29 +289,12 @@ final class HostedDir implements Backfills.Target, AutoCloseable {
                 .map(MetadataStateMachine.class::cast);
     }
 
-    @Override
-    public Set<UUID> importing() {
-        return stores.importing();
-    }
-
-    @Override
-    public boolean discardImport(UUID raftGroupId) {
-        long applied = chunkMachine(raftGroupId).map(m -> m.appliedPosition().index()).orElse(-1L);
-        // One that is further than the state in use may be installed at any moment.
-        if (stores.imported(raftGroupId).filter(whole -> whole.index() > applied).isPresent()) {
-            return false;
-        }
-        stores.discardImport(raftGroupId);
-        return true;
-    }
-
-    @Override
-    public boolean isSpaceLow() {
+    private boolean isSpaceLow() {
         return stores.room() == Room.LOW;
     }
 
-    /** The state machine of a placement group that is served here. */
-    Optional<ChunkStateMachine> chunkMachine(UUID groupId) {
+    @Override
+    public Optional<ChunkStateMachine> chunkMachine(UUID groupId) {
         return Optional.ofNullable(machines.get(groupId))
                 .filter(ChunkStateMachine.class::isInstance)
                 .map(ChunkStateMachine.class::cast);
@@ -364,6 +335,7 @@ final class HostedDir implements Backfills.Target, AutoCloseable {
     /** Ends what the node does for this dir, before it is closed. Never blocks. */
     void release() {
         around.repairs().drop(id);
+        around.backfills().release(this);
     }
 
     /** Blocks as long as the disk hangs. */

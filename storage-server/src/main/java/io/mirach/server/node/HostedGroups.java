@@ -19,7 +19,6 @@ import io.mirach.server.chunk.ChunkService;
 import io.mirach.server.chunk.ChunkStateMachine;
 import io.mirach.server.chunk.LayerReaper;
 import io.mirach.server.cluster.NodeHeartbeat;
-import io.mirach.server.maintenance.BackfillSource;
 import io.mirach.server.maintenance.NodeRepairs;
 import io.mirach.server.maintenance.Repairs;
 import io.mirach.server.metadata.MetaReply;
@@ -166,28 +165,6 @@ public final class HostedGroups {
 
     CompletableFuture<Void> discardOutvoted(NodeHeartbeat.Outvoted replica) {
         return dir(replica.dataDir()).host().discardOutvoted(replica.raftGroupId());
-    }
-
-    /** A replica here, for one that is brought up from it. */
-    Optional<BackfillSource.Held> find(UUID dataDir, UUID raftGroupId) {
-        HostedDir dir = dirs.get(dataDir);
-        if (dir == null) {
-            return Optional.empty();
-        }
-        Optional<ReplicatedLog<Object>> log = dir.host().log(raftGroupId);
-        return log.flatMap(
-                l ->
-                        dir.chunkMachine(raftGroupId)
-                                .map(m -> BackfillSource.Held.of(m, l, dir::freeBytes))
-                                .or(
-                                        () ->
-                                                dir.metaGroup(raftGroupId)
-                                                        .map(
-                                                                m ->
-                                                                        BackfillSource.Held.of(
-                                                                                m,
-                                                                                l,
-                                                                                dir::freeBytes))));
     }
 
     /** The replica of a placement group here, to be repaired or to repair others. */

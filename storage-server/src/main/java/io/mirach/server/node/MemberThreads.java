@@ -15,7 +15,6 @@ final class MemberThreads implements AutoCloseable {
     final ScheduledThreadPoolExecutor node = thread("mirach-node");
     final ScheduledThreadPoolExecutor reconcile = thread("mirach-reconcile");
     final ScheduledThreadPoolExecutor count = thread("mirach-count");
-    final ScheduledThreadPoolExecutor backfill = thread("mirach-backfill-source");
     final ScheduledThreadPoolExecutor keys = thread("mirach-keys");
     final ExecutorService forwarding =
             Executors.newFixedThreadPool(2, new DefaultThreadFactory("mirach-forward", true));
@@ -30,8 +29,7 @@ final class MemberThreads implements AutoCloseable {
 
     /** Interrupts them and does not wait. */
     void stop() {
-        for (ExecutorService thread :
-                List.of(reconcile, node, map, count, backfill, keys, forwarding)) {
+        for (ExecutorService thread : List.of(reconcile, node, map, count, keys, forwarding)) {
             thread.shutdownNow();
         }
     }

@@ -62,7 +62,8 @@ public record NodeConfig(
      *
      * @param queueBytes writes waiting for the log, per placement group
      * @param logBytes log kept per placement group for replicas that lag; 0 for a share of the disk
-     * @param backfillBytesPerSecond how fast this node's replicas are brought up beyond the log
+     * @param backfillBytesPerSecond how fast this node's replicas are brought up beyond the log; 0
+     *     if that is not set, {@link Long#MAX_VALUE} without any limit
      * @param scrubBytesPerSecond how fast this node's replicas are read to be verified
      * @param mergeBytesPerSecond how fast this node, for the groups that it leads, has the blocks
      *     of deleted snapshots merged and clones freed of their parents
@@ -86,17 +87,23 @@ public record NodeConfig(
                 new Replication(
                         32L << 20,
                         0,
-                        64L << 20,
+                        0,
                         32L << 20,
                         16L << 20,
                         Duration.ofMinutes(10),
                         Duration.ofDays(7));
         private static final long MIN_LOG_BYTES = 16L << 20;
 
+        public long backfillBytesPerSecondOr(long otherwise) {
+            return backfillBytesPerSecond == 0 ? otherwise : backfillBytesPerSecond;
+        }
+
         public Replication {
             require(queueBytes >= 2 << 20, "limits.raft-queue: at least 2MiB");
             require(logBytes == 0 || logBytes >= MIN_LOG_BYTES, "limits.raft-log: at least 16MiB");
-            require(backfillBytesPerSecond >= 1 << 20, "limits.backfill-rate: at least 1MiB");
+            require(
+                    backfillBytesPerSecond == 0 || backfillBytesPerSecond >= 1 << 20,
+                    "limits.backfill-rate: at least 1MiB");
             require(scrubBytesPerSecond >= 1 << 20, "limits.scrub-rate: at least 1MiB");
             require(mergeBytesPerSecond >= 1 << 20, "limits.merge-rate: at least 1MiB");
             require(

@@ -49,7 +49,7 @@ import java.util.Optional;
  *   raft-queue: 32MiB                # per placement group: writes that wait for the log
  *   raft-log: 256MiB                 # per placement group: log kept for replicas that lag; without
  *                                    #   it up to 256MiB, and 5 % of the disk over all groups
- *   backfill-rate: 64MiB             # per second: what this node's lost replicas are brought up by
+ *   backfill-rate: 1GiB              # per second: all copies to this node; or unlimited
  *   scrub-rate: 32MiB                # per second: what this node's replicas are verified by
  *   merge-rate: 16MiB                # per second: blocks copied to merge deleted snapshots, and to
  *                                    #   free clones of their parents, in the groups it leads
@@ -182,14 +182,22 @@ public final class NodeConfigFile {
         return new NodeConfig.Replication(
                 size("limits.raft-queue", limits.raftQueue(), defaults.queueBytes()),
                 size("limits.raft-log", limits.raftLog(), defaults.logBytes()),
-                rate(
-                        "limits.backfill-rate",
-                        limits.backfillRate(),
-                        defaults.backfillBytesPerSecond()),
+                backfillRateOf(limits),
                 rate("limits.scrub-rate", limits.scrubRate(), defaults.scrubBytesPerSecond()),
                 rate("limits.merge-rate", limits.mergeRate(), defaults.mergeBytesPerSecond()),
                 time("replace-after", content.replaceAfter(), defaults.replaceAfter()),
                 time("scrub-every", content.scrubEvery(), defaults.scrubEvery()));
+    }
+
+    private static long backfillRateOf(Limits limits) {
+        if ("unlimited".equals(limits.backfillRate())) {
+            return Long.MAX_VALUE;
+        }
+        long rate = rate("limits.backfill-rate", limits.backfillRate(), 0);
+        if (rate == 0 && limits.backfillRate() != null) {
+            throw new IllegalArgumentException("limits.backfill-rate: at least 1MiB, or unlimited");
+        }
+        return rate;
     }
 
     private static ChunkServiceConfig chunksOf(Limits limits, int dataDirs) {

@@ -7,7 +7,6 @@ import io.mirach.server.chunk.ChunkService;
 import io.mirach.server.chunk.LayerReaper;
 import io.mirach.server.chunk.PeerRoom;
 import io.mirach.server.cluster.VolumeHeads;
-import io.mirach.server.maintenance.BackfillSource;
 import io.mirach.server.maintenance.Backfills;
 import io.mirach.server.maintenance.Digests;
 import io.mirach.server.maintenance.NodeRepairs;
@@ -26,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
+import java.util.function.IntSupplier;
 
 /**
  * A node's replicas, and what serves, repairs and copies their blocks. Wiring only. Thread-safe.
@@ -45,7 +45,11 @@ final class ReplicaServices {
     private volatile Optional<HostedGroups> groups = Optional.empty();
 
     ReplicaServices(
-            NodeConfig config, ClusterLinks links, MemberThreads threads, NodeMetrics metrics) {
+            NodeConfig config,
+            IntSupplier level,
+            ClusterLinks links,
+            MemberThreads threads,
+            NodeMetrics metrics) {
         this.config = config;
         this.links = links;
         this.threads = threads;
@@ -55,8 +59,9 @@ final class ReplicaServices {
         this.chunks = new ChunkService(config.chunks(), peerRoom, heads, ByteBufAllocator.DEFAULT);
         this.backfills =
                 new Backfills(
-                        links.connections(),
+                        links.connections()::request,
                         links::addressOfDataDir,
+                        level,
                         config.replication().backfillBytesPerSecond(),
                         ByteBufAllocator.DEFAULT);
         this.digests =
@@ -65,7 +70,9 @@ final class ReplicaServices {
                         repairs::of,
                         new Digests.Pace(
                                 config.replication().scrubBytesPerSecond(),
-                                config.replication().backfillBytesPerSecond()),
+                                config.replication()
+                                        .backfillBytesPerSecondOr(
+                                                Backfills.DEFAULT_BYTES_PER_SECOND)),
                         ByteBufAllocator.DEFAULT);
     }
 
@@ -137,15 +144,7 @@ final class ReplicaServices {
         handlers.putAll(new NodeAgent(hosted).handlers());
         handlers.putAll(
                 new StoredCounts(chunks::machine, threads.count, System::nanoTime).handlers());
-        BackfillSource source =
-                new BackfillSource(
-                        hosted::find,
-                        repairs::of,
-                        threads.backfill,
-                        System::nanoTime,
-                        ByteBufAllocator.DEFAULT);
-        source.start();
-        handlers.putAll(source.handlers());
+        handlers.putAll(backfills.handlers());
         handlers.putAll(digests.handlers());
         handlers.putAll(repairs.handlers());
         return handlers;

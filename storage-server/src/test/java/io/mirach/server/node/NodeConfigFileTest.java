@@ -43,6 +43,18 @@ class NodeConfigFileTest {
     }
 
     @Test
+    void theBackfillRateIsOptionalAndCanBeLifted() throws IOException {
+        assertThat(read(GOOD).replication().backfillBytesPerSecondOr(7)).isEqualTo(7);
+        assertThat(
+                        read(GOOD + "limits: {backfill-rate: unlimited}")
+                                .replication()
+                                .backfillBytesPerSecond())
+                .isEqualTo(Long.MAX_VALUE);
+        assertThatThrownBy(() -> read(GOOD + "limits: {backfill-rate: 0}"))
+                .hasMessageContaining("at least 1MiB");
+    }
+
+    @Test
     void everyKeyIsTaken() throws IOException {
         NodeConfig config =
                 read(

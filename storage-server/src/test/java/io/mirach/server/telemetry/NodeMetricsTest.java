@@ -132,7 +132,9 @@ class NodeMetricsTest {
                                                 1,
                                                 3,
                                                 10,
-                                                4096))));
+                                                4096,
+                                                Optional.empty(),
+                                                Optional.empty()))));
         assertThat(text())
                 .contains(
                         "mirach_map_version " + (double) image.version(),

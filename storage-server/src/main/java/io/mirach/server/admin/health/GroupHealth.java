@@ -21,7 +21,7 @@ final class GroupHealth {
     private record Troubled(PgView pg, PgView.Member member) {
         private static String progress(PgView.Backfill backfill) {
             return backfill.round() == 0
-                    ? "waits for its turn"
+                    ? backfill.problem().orElse("waits for its turn")
                     : "round "
                             + backfill.round()
                             + ", "

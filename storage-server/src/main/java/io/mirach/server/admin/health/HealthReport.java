@@ -38,6 +38,26 @@ final class HealthReport {
         return new HealthReport(image, reports).status(metaLeader);
     }
 
+    private static Optional<StatusView.Copying> copying(List<PgView> groups) {
+        List<PgView.Backfill> all =
+                groups.stream()
+                        .flatMap(pg -> pg.members().stream())
+                        .flatMap(member -> member.backfill().stream())
+                        .toList();
+        if (all.isEmpty()) {
+            return Optional.empty();
+        }
+        List<PgView.Backfill> running = all.stream().filter(copy -> copy.round() > 0).toList();
+        long done = running.stream().mapToLong(PgView.Backfill::doneBytes).sum();
+        return Optional.of(
+                new StatusView.Copying(
+                        running.size(),
+                        all.size() - running.size(),
+                        done,
+                        running.stream().mapToLong(PgView.Backfill::totalBytes).sum() - done,
+                        running.stream().mapToLong(PgView.Backfill::secondsLeft).max().orElse(-1)));
+    }
+
     private StatusView status(Optional<String> metaLeader) {
         List<NodeSummary> nodes = reports.nodes();
         List<PgView> all = reports.placementGroups();
@@ -72,7 +92,8 @@ final class HealthReport {
                         count(groups, PgView.Condition.DEGRADED),
                         count(groups, PgView.Condition.UNSERVED)
                                 + count(groups, PgView.Condition.CREATING)
-                                + count(groups, PgView.Condition.RECOVERING)),
+                                + count(groups, PgView.Condition.RECOVERING),
+                        copying(groups)),
                 new StatusView.VolumeCounts(
                         (int) image.volumes().values().stream().filter(Volume::exists).count(),
                         (int)

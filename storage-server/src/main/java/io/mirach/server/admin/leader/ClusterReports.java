@@ -324,7 +324,8 @@ public final class ClusterReports {
                 seen.doneBlocks() * Block.BYTES,
                 seen.totalBlocks() * Block.BYTES,
                 seen.bytesPerSecond(),
-                seen.bytesPerSecond() == 0 ? -1 : left / seen.bytesPerSecond());
+                seen.bytesPerSecond() == 0 ? -1 : left / seen.bytesPerSecond(),
+                seen.problem());
     }
 
     private static long lag(ReplicaStatus leader, ReplicaStatus.Follower follower) {

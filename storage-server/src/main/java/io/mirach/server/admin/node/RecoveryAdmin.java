@@ -56,7 +56,14 @@ public final class RecoveryAdmin {
     }
 
     /** A replica of the group, and the last that was heard of it. */
-    private record Left(Replica replica, Optional<NodeHeartbeat.ReplicaReport> report, boolean up) {
+    private record Left(
+            Replica replica,
+            Optional<NodeHeartbeat.ReplicaReport> report,
+            boolean up,
+            boolean mixed) {
+        static final Comparator<Left> BEST_LAST =
+                Comparator.comparing((Left left) -> !left.mixed).thenComparingLong(Left::applied);
+
         boolean isUsable() {
             return up
                     && report.filter(r -> r.status().role() != ReplicaStatus.Role.LOST)
@@ -192,7 +199,7 @@ public final class RecoveryAdmin {
                 left(leader.readyImage(), leader.requireGroup(pg)).stream()
                         .filter(l -> l.replica().node().equals(before.survivor().orElseThrow()))
                         .filter(Left::isUsable)
-                        .max(Comparator.comparingLong(Left::applied))
+                        .max(Left.BEST_LAST)
                         .orElseThrow();
         return recover(pg, before, survivor.replica(), survivor.applied());
     }
@@ -275,12 +282,16 @@ public final class RecoveryAdmin {
                                             .filter(r -> r.dataDir().equals(replica.dataDir()))
                                             .filter(r -> r.status().groupId().equals(raftGroup))
                                             .findFirst();
-                            return new Left(replica, report, up);
+                            boolean mixed =
+                                    seen.backfill(replica, raftGroup)
+                                            .flatMap(NodeHeartbeat.Backfill::mixed)
+                                            .orElse(false);
+                            return new Left(replica, report, up, mixed);
                         })
                 .toList();
     }
 
-    private RecoveryView view(ClusterImage image, PlacementGroup group, Optional<String> from) {
+    RecoveryView view(ClusterImage image, PlacementGroup group, Optional<String> from) {
         List<Left> left = left(image, group);
         Optional<Left> survivor =
                 left.stream()
@@ -289,7 +300,7 @@ public final class RecoveryAdmin {
                                 l ->
                                         from.filter(node -> !node.equals(l.replica().node()))
                                                 .isEmpty())
-                        .max(Comparator.comparingLong(Left::applied));
+                        .max(Left.BEST_LAST);
         long newest = left.stream().mapToLong(Left::newest).max().orElse(UNKNOWN);
         return new RecoveryView(
                 group.id().value(),
@@ -324,6 +335,8 @@ public final class RecoveryAdmin {
                                             : "at least " + seen.gatheringMs() / 1000 + " s");
         } else if (report.isEmpty()) {
             state = "its node does not have it";
+        } else if (left.mixed() && report.get().damage().beyondRepair().isEmpty()) {
+            state = "partly copied: blocks may be missing, or of different moments";
         } else {
             state =
                     report.get()
@@ -361,7 +374,12 @@ public final class RecoveryAdmin {
             Set<UUID> voters = voters(group, left);
             long present =
                     voters.stream().filter(voter -> isPresent(image, group, voter, left)).count();
-            if (2 * present > voters.size()) {
+            // Mixed replicas vote, but none of them can lead.
+            long mixed =
+                    left.stream()
+                            .filter(l -> l.mixed() && voters.contains(l.replica().dataDir()))
+                            .count();
+            if (2 * present > voters.size() && present > mixed) {
                 return refuse(
                         ErrorCode.CONFLICT,
                         name
