@@ -137,7 +137,8 @@ class LostReplicaIT {
 
     private static void flipABit(Path segment) throws IOException {
         byte[] bytes = Files.readAllBytes(segment);
-        bytes[bytes.length / 2] ^= 0x10;
+        // In the first entry: after an early change of leader the segment has little else.
+        bytes[64] ^= 0x10;
         Files.write(segment, bytes);
     }
 }

@@ -10,11 +10,11 @@ import io.mirach.raft.RaftHostConfig;
 import io.mirach.raft.ReplicaLostException;
 import io.mirach.raft.ratis.TestCluster.Node;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Random;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -23,6 +23,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Hosts that find a log on their disk that is not as they left it. */
 class LostReplicaIT {
+    private static final String TEXT = "c".repeat(2000);
+
     @TempDir Path directory;
 
     private TestCluster cluster(int size, UnaryOperator<RaftHostConfig> configure) {
@@ -41,9 +43,23 @@ class LostReplicaIT {
         }
     }
 
+    /** Each term begins a segment, and most of such a file lies unused behind its entries. */
+    private static Path segmentWithACommand(Node node, UUID group) throws IOException {
+        for (Path segment : segments(node, group)) {
+            if (placeOfACommand(segment) >= 0) {
+                return segment;
+            }
+        }
+        throw new AssertionError("no command is in the log");
+    }
+
+    private static int placeOfACommand(Path segment) throws IOException {
+        return Files.readString(segment, StandardCharsets.ISO_8859_1).indexOf(TEXT);
+    }
+
     private static void write(TestCluster cluster, UUID group, int entries) {
         for (int i = 0; i < entries; i++) {
-            get(cluster.leader(group).log(group).propose(command("c".repeat(2000) + i)));
+            get(cluster.leader(group).log(group).propose(command(TEXT + i)));
         }
     }
 
@@ -57,9 +73,9 @@ class LostReplicaIT {
             cluster.converged(hurt);
             Node node = cluster.followers(hurt).get(0);
             node.stop();
-            Path segment = segments(node, hurt).get(0);
+            Path segment = segmentWithACommand(node, hurt);
             byte[] bytes = Files.readAllBytes(segment);
-            bytes[new Random(3).nextInt(bytes.length)] ^= 4;
+            bytes[placeOfACommand(segment)] ^= 4;
             Files.write(segment, bytes);
             for (int start = 0; start < 2; start++) {
                 node.start();
@@ -94,6 +110,7 @@ class LostReplicaIT {
         try (TestCluster cluster = cluster(3, TestCluster::quick)) {
             UUID group = cluster.createGroup();
             write(cluster, group, 3);
+            cluster.converged(group);
             Node node = cluster.followers(group).get(0);
             node.stop();
             Files.delete(current(node, group).resolve("raft-meta.conf"));
