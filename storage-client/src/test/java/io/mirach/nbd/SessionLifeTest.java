@@ -1,7 +1,6 @@
 package io.mirach.nbd;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.mirach.client.transport.EventLoops;
 import io.mirach.protocol.ErrorCode;
@@ -13,6 +12,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -163,6 +164,11 @@ class SessionLifeTest {
             assertThat(client.reply(16 * MIB)).isEqualTo(1);
             assertThat(client.isEnded()).isTrue();
         }
+    }
+
+    /** Without the tenth of a second before each look, which adds up over all cases. */
+    private static ConditionFactory await() {
+        return Awaitility.await().pollInterval(Duration.ofMillis(5));
     }
 
     private NbdAddress listen(String kind) {

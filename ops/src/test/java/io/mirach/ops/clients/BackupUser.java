@@ -4,10 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.CreateSnapshotRequest;
-import io.mirach.cli.CliClock;
-import io.mirach.cli.CliContext;
-import io.mirach.cli.MirachCli;
-import io.mirach.cli.volume.VolumeCommandProvider;
 import io.mirach.client.AttachedVolume;
 import io.mirach.client.MirachClient;
 import io.mirach.client.MirachClientConfig;
@@ -16,33 +12,29 @@ import io.mirach.client.OpenSnapshot;
 import io.mirach.model.Attachment;
 import io.mirach.model.SnapshotName;
 import io.mirach.protocol.HttpEndpoint;
-import io.mirach.transfer.TransferCommands;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.io.InputStream;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Random;
 import java.util.stream.Stream;
 
-/** Writes to volumes and runs commands in this process, which is quicker than starting each. */
+/** Writes to volumes and runs commands on the files of a folder. */
 final class BackupUser implements AutoCloseable {
-    private final String endpoints;
+    private final DevCluster cluster;
     private final Path folder;
     private final MirachClient client;
 
-    BackupUser(String endpoints, Path folder) {
-        this.endpoints = endpoints;
+    BackupUser(DevCluster cluster, Path folder) {
+        this.cluster = cluster;
         this.folder = folder;
         this.client =
                 MirachClients.connect(
                                 MirachClientConfig.of(
-                                        List.of(endpoints.split(",")),
+                                        List.of(cluster.endpoints().split(",")),
                                         "backup-user",
                                         "host",
                                         "secret"))
@@ -50,31 +42,16 @@ final class BackupUser implements AutoCloseable {
     }
 
     AdminClient admin() {
-        return new AdminClient(HttpEndpoint.parseList(endpoints));
+        return new AdminClient(HttpEndpoint.parseList(cluster.endpoints()));
     }
 
     /** Words that begin with {@code ./} are files of the folder. */
     Command.Result attempt(String line, InputStream input) {
-        StringWriter said = new StringWriter();
-        CliContext context =
-                new CliContext(
-                        Map.of(CliContext.ENDPOINT_VARIABLE, endpoints),
-                        folder,
-                        false,
-                        CliClock.system(),
-                        input);
         String[] words =
                 Stream.of(line.split(" "))
                         .map(word -> word.startsWith("./") ? folder.resolve(word).toString() : word)
                         .toArray(String[]::new);
-        int exitCode =
-                MirachCli.commandLine(
-                                context,
-                                List.of(new VolumeCommandProvider(), new TransferCommands()))
-                        .setOut(new PrintWriter(said))
-                        .setErr(new PrintWriter(said))
-                        .execute(words);
-        return new Command.Result(exitCode, said.toString());
+        return cluster.attempt(input, words);
     }
 
     String run(String line) {

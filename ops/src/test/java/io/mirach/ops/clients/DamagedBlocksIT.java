@@ -78,7 +78,7 @@ class DamagedBlocksIT {
     }
 
     private static String verify(DevCluster cluster) {
-        return cluster.command("pg", "verify", "all").start().end(SOON).output();
+        return cluster.attempt("pg", "verify", "all").output();
     }
 
     private static List<Integer> numbers(String json, String field) {

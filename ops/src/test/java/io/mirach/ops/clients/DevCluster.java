@@ -1,9 +1,16 @@
 package io.mirach.ops.clients;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.mirach.cli.CliClock;
+import io.mirach.cli.CliContext;
+import io.mirach.cli.MirachCli;
 import io.mirach.raft.LoopbackPorts;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,6 +19,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
@@ -30,7 +38,7 @@ final class DevCluster implements AutoCloseable {
     private final Path launcher;
     private final Path dir;
     private final int basePort;
-    private final String javaOptions;
+    private String javaOptions;
 
     private DevCluster(Path dir, int basePort, String javaOptions) {
         this.dir = dir;
@@ -86,7 +94,7 @@ final class DevCluster implements AutoCloseable {
      * For conditions that run {@code mirach}: asked without a pause, they would take a whole core.
      */
     static ConditionFactory awaitByCommand() {
-        return await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(1500));
+        return await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(700));
     }
 
     static Path projectDir() {
@@ -100,6 +108,11 @@ final class DevCluster implements AutoCloseable {
                 new ArrayList<>(List.of("--detach", "--base-port", Integer.toString(basePort)));
         words.addAll(List.of(options));
         return dev(words.toArray(String[]::new)).run(START_LIMIT);
+    }
+
+    /** Processes that start from now on do without the optimizing compiler. */
+    void startQuickly() {
+        javaOptions = QUICK_START;
     }
 
     /** An NBD URI on the gateway's unix socket. */
@@ -155,10 +168,34 @@ final class DevCluster implements AutoCloseable {
 
     /** Runs an administrator's command, which must succeed. */
     String mirach(String... arguments) {
-        return command(arguments).run(Duration.ofMinutes(1));
+        Command.Result result = attempt(arguments);
+        assertThat(result.exitCode()).as("%s%n%s", List.of(arguments), result.output()).isZero();
+        return result.output();
     }
 
-    /** An administrator's command. */
+    Command.Result attempt(String... arguments) {
+        return attempt(InputStream.nullInputStream(), arguments);
+    }
+
+    /** Runs a command in this process: one of its own takes a second to start. */
+    Command.Result attempt(InputStream input, String... arguments) {
+        StringWriter said = new StringWriter();
+        CliContext context =
+                new CliContext(
+                        Map.of(CliContext.ENDPOINT_VARIABLE, endpoints()),
+                        dir,
+                        false,
+                        CliClock.system(),
+                        input);
+        int exitCode =
+                MirachCli.commandLine(context, MirachCli.installed())
+                        .setOut(new PrintWriter(said))
+                        .setErr(new PrintWriter(said))
+                        .execute(arguments);
+        return new Command.Result(exitCode, said.toString());
+    }
+
+    /** An administrator's command, as a process. */
     Command command(String... arguments) {
         List<String> words = new ArrayList<>(List.of(launcher.toString()));
         words.addAll(Arrays.asList(arguments));
@@ -168,7 +205,7 @@ final class DevCluster implements AutoCloseable {
     }
 
     void killNode(int number) {
-        dev("node", "kill", Integer.toString(number)).run(Duration.ofMinutes(1));
+        mirach("dev", "--data", dir.toString(), "node", "kill", Integer.toString(number));
     }
 
     void startNode(int number) {
@@ -223,12 +260,8 @@ final class DevCluster implements AutoCloseable {
 
     @Override
     public void close() {
-        try {
-            dev("--stop").start().end(Duration.ofMinutes(1));
-        } finally {
-            killEverything();
-            deleteRecursively(dir);
-        }
+        killEverything();
+        deleteRecursively(dir);
     }
 
     private static void deleteRecursively(Path root) {

@@ -54,6 +54,7 @@ class DevIT {
 
             cluster.dev("--stop").run(SOON);
             assertThat(cluster.processes()).isEmpty();
+            cluster.startQuickly();
             leaveStalePidFile(cluster);
             assertThat(cluster.startAll()).doesNotContain("forming", "creating volume");
             assertThat(Files.mismatch(image, read(cluster))).isEqualTo(-1);

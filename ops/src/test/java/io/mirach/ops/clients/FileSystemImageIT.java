@@ -80,7 +80,7 @@ class FileSystemImageIT {
     }
 
     private static void assertRefused(String code, String... words) {
-        Command.Result result = cluster.command(words).start().end(LIMIT);
+        Command.Result result = cluster.attempt(words);
         assertThat(result.exitCode()).as(result.output()).isNotZero();
         assertThat(result.output()).contains("error: " + code).doesNotContain("\tat ");
     }

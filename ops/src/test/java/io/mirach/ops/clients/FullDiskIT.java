@@ -36,6 +36,7 @@ class FullDiskIT {
     private static final String NO_SPACE = "No space left on device";
     // More than the disks hold.
     private static final int VOLUME_MIB = 2 * DISK_MIB;
+    private static final int BATCH_MIB = 256;
 
     @TempDir Path work;
 
@@ -132,20 +133,28 @@ class FullDiskIT {
     /** Writes MiB after MiB, many at once, until one is refused. */
     private void writeUntilRefused() {
         round++;
+        for (int from = 0; writeBatch(from); from += BATCH_MIB) {
+            assertThat(from + BATCH_MIB).as("MiB without a refusal").isLessThan(VOLUME_MIB);
+        }
+        System.out.println(acknowledged.size() + " MiB are acknowledged in round " + round);
+    }
+
+    /** Whether all of it was taken. */
+    private boolean writeBatch(int from) {
         List<String> commands = new ArrayList<>();
-        for (int mib = 0; mib < VOLUME_MIB; mib++) {
+        for (int mib = from; mib < from + BATCH_MIB; mib++) {
             if (!acknowledged.containsKey(mib)) {
                 commands.add("aio_write -P " + pattern(mib) + " " + mib + "M 1M");
             }
         }
         commands.add("aio_flush");
         String output = qemuIo(commands);
-        assertThat(output).contains(NO_SPACE).doesNotContain("Input/output error");
+        assertThat(output).doesNotContain("Input/output error");
         WROTE.matcher(output)
                 .results()
                 .mapToInt(wrote -> (int) (Long.parseLong(wrote.group(1)) >> 20))
                 .forEach(mib -> acknowledged.put(mib, pattern(mib)));
-        System.out.println(acknowledged.size() + " MiB are acknowledged in round " + round);
+        return !output.contains(NO_SPACE);
     }
 
     private int pattern(int mib) {

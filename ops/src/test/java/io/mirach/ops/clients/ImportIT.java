@@ -150,7 +150,7 @@ class ImportIT {
 
     @Test
     void aBackupStaysWithItsVolumeWhenAnotherTakesTheName() throws IOException {
-        try (BackupUser user = new BackupUser(cluster.endpoints(), work)) {
+        try (BackupUser user = new BackupUser(cluster, work)) {
             for (String volume : List.of("db", "db-new")) {
                 user.run("volume create " + volume + " --size 2MiB");
                 user.writeAndTake(volume + "@a", 0);
@@ -173,7 +173,7 @@ class ImportIT {
 
     @Test
     void aDigestThatWasRecordedForAnotherVolumeIsHealed() throws IOException {
-        try (BackupUser user = new BackupUser(cluster.endpoints(), work)) {
+        try (BackupUser user = new BackupUser(cluster, work)) {
             for (String volume : List.of("web", "other")) {
                 user.run("volume create " + volume + " --size 2MiB");
                 user.writeAndTake(volume + "@a", 0);
@@ -208,7 +208,7 @@ class ImportIT {
 
     @Test
     void incrementsCrossChangesOfSizeAlsoAfterATryThatBrokeOff() throws IOException {
-        try (BackupUser user = new BackupUser(cluster.endpoints(), work)) {
+        try (BackupUser user = new BackupUser(cluster, work)) {
             user.run("volume create log --size 4MiB");
             user.writeAndTake("log@s0", 3);
             user.run("volume export log@s0 ./s0.mbk");
@@ -241,7 +241,7 @@ class ImportIT {
 
     @Test
     void aRollbackHitsOnlyWhatTheUserWasAskedAbout() {
-        try (BackupUser user = new BackupUser(cluster.endpoints(), work)) {
+        try (BackupUser user = new BackupUser(cluster, work)) {
             user.run("volume create app --size 1MiB");
             user.run("snapshot create app@a");
             InputStream slowAnswer =

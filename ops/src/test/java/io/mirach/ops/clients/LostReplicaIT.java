@@ -96,7 +96,7 @@ class LostReplicaIT {
     private static String status(DevCluster cluster, String... options) {
         String[] words =
                 Stream.concat(Stream.of("status"), Stream.of(options)).toArray(String[]::new);
-        return cluster.command(words).start().end(SOON).output();
+        return cluster.attempt(words).output();
     }
 
     private byte[] content(int version) {

@@ -11,39 +11,33 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.Random;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Nodes come, are emptied and go, and one loses its disk, while a client writes and reads back what
- * it wrote.
+ * Nodes restart, come, are emptied and go, and one loses its disk, while a client writes and reads
+ * back what it wrote.
  */
 @Tag("slow")
 class NodeChangesIT {
     private static final Duration SOON = Duration.ofMinutes(2);
-    private static final int VOLUME_BYTES = 8 << 20;
 
     @TempDir Path work;
 
-    private final long seed = ThreadLocalRandom.current().nextLong();
-
     @Test
-    void clientNoticesNothingOfNodesThatComeAndGo() throws Exception {
-        RealClient.require("nbdcopy");
-        System.out.println("NodeChangesIT seed " + seed);
+    void clientNoticesNothingOfNodesThatRestartComeAndGo() throws Exception {
+        RealClient.require("fio");
         try (DevCluster cluster = DevCluster.start()) {
-            cluster.mirach("volume", "create", "v", "--size", "8MiB");
+            cluster.mirach("volume", "create", "v", "--size", "2MiB");
             try (Rewriter client = new Rewriter(cluster)) {
+                restartOneByOne(cluster, client);
                 Command.Running added = startFourth(cluster);
                 try {
                     cluster.mirach("node", "add", httpOf4(cluster));
                     assertThat(replicas(cluster, 2)).isEqualTo(2);
-                    Command.Result drained =
-                            cluster.command("node", "drain", "node-2").start().end(SOON);
+                    Command.Result drained = cluster.attempt("node", "drain", "node-2");
                     assertThat(drained.output()).contains("node-2 is empty");
                     assertThat(replicas(cluster, 4)).isEqualTo(2);
                     awaitRemoved(cluster, "node-2");
@@ -53,11 +47,7 @@ class NodeChangesIT {
                     added.process().destroyForcibly().onExit().join();
                     deleteAll(work.resolve("node-4"));
                     added = startFourth(cluster);
-                    assertThat(
-                                    cluster.command("node", "add", httpOf4(cluster))
-                                            .start()
-                                            .end(SOON)
-                                            .output())
+                    assertThat(cluster.attempt("node", "add", httpOf4(cluster)).output())
                             .contains("CONFLICT", "--replace");
                     awaitAdded(cluster);
                     assertWhole(cluster);
@@ -74,38 +64,26 @@ class NodeChangesIT {
         }
     }
 
-    @Test
-    void clientNoticesNothingOfARollingRestart() throws Exception {
-        RealClient.require("nbdcopy");
-        System.out.println("NodeChangesIT seed " + seed);
-        try (DevCluster cluster = DevCluster.start()) {
-            cluster.mirach("volume", "create", "v", "--size", "8MiB");
-            List<Long> before = cluster.processes().stream().map(ProcessHandle::pid).toList();
-            try (Rewriter client = new Rewriter(cluster)) {
-                String told =
-                        cluster.command(
-                                        "node",
-                                        "restart",
-                                        "--rolling",
-                                        "--command",
-                                        "n={node}; "
-                                                + cluster.devCommand()
-                                                + " node restart ${n#node-}")
-                                .run(Duration.ofMinutes(5));
-                assertThat(told)
-                        .contains(
-                                "node-1 is restarted",
-                                "node-2 is restarted",
-                                "node-3 is restarted");
-                client.awaitFurtherRound();
-            }
-            // All but the gateway.
-            assertThat(cluster.processes().stream().map(ProcessHandle::pid))
-                    .hasSize(before.size())
-                    .filteredOn(before::contains)
-                    .hasSize(1);
-            assertThat(cluster.mirach("status")).contains("health       OK");
-        }
+    private static void restartOneByOne(DevCluster cluster, Rewriter client) {
+        List<Long> before = cluster.processes().stream().map(ProcessHandle::pid).toList();
+
+        String told =
+                cluster.command(
+                                "node",
+                                "restart",
+                                "--rolling",
+                                "--command",
+                                "n={node}; " + cluster.devCommand() + " node restart ${n#node-}")
+                        .run(Duration.ofMinutes(5));
+        assertThat(told)
+                .contains("node-1 is restarted", "node-2 is restarted", "node-3 is restarted");
+        client.awaitFurtherRound();
+        // All but the gateway.
+        assertThat(cluster.processes().stream().map(ProcessHandle::pid))
+                .hasSize(before.size())
+                .filteredOn(before::contains)
+                .hasSize(1);
+        assertThat(cluster.mirach("status")).contains("health       OK");
     }
 
     private static void awaitRemoved(DevCluster cluster, String node) {
@@ -113,11 +91,7 @@ class NodeChangesIT {
                 .atMost(SOON)
                 .untilAsserted(
                         () ->
-                                assertThat(
-                                                cluster.command("node", "remove", node)
-                                                        .start()
-                                                        .end(SOON)
-                                                        .output())
+                                assertThat(cluster.attempt("node", "remove", node).output())
                                         .contains("is removed"));
     }
 
@@ -128,13 +102,11 @@ class NodeChangesIT {
                 .untilAsserted(
                         () ->
                                 assertThat(
-                                                cluster.command(
+                                                cluster.attempt(
                                                                 "node",
                                                                 "add",
                                                                 httpOf4(cluster),
                                                                 "--replace")
-                                                        .start()
-                                                        .end(SOON)
                                                         .output())
                                         .contains("is in service"));
     }
@@ -195,7 +167,7 @@ class NodeChangesIT {
         assertThat(cluster.mirach("pg", "verify", "all")).contains("pg1: EQUAL");
     }
 
-    /** Writes the whole volume and reads it back, over and over. */
+    /** Writes the volume and reads it back, over and over, at a pace that leaves CPU to others. */
     private final class Rewriter implements AutoCloseable {
         private final DevCluster cluster;
         private final Thread thread = new Thread(this::run, "rewriter");
@@ -211,14 +183,22 @@ class NodeChangesIT {
         private void run() {
             try {
                 while (!stopped) {
-                    byte[] content = new byte[VOLUME_BYTES];
-                    new Random(seed + rounds).nextBytes(content);
-                    Path image = Files.write(work.resolve("written.img"), content);
-                    Command.of("nbdcopy", image.toString(), cluster.uri("v")).run(SOON);
-                    Path copy = work.resolve("read.img");
-                    Files.deleteIfExists(copy);
-                    Command.of("nbdcopy", cluster.uri("v"), copy.toString()).run(SOON);
-                    assertThat(Files.mismatch(image, copy)).isEqualTo(-1);
+                    Command.of(
+                                    "fio",
+                                    "--name=round",
+                                    "--thread",
+                                    "--ioengine=nbd",
+                                    "--uri=" + cluster.uri("v"),
+                                    "--size=2m",
+                                    "--rw=write",
+                                    "--bs=64k",
+                                    "--iodepth=4",
+                                    "--rate=2m",
+                                    "--verify=pattern",
+                                    "--verify_pattern=0x7%07x%%o".formatted(rounds),
+                                    "--verify_fatal=1",
+                                    "--verify_state_save=0")
+                            .run(SOON);
                     rounds++;
                 }
             } catch (Throwable e) {

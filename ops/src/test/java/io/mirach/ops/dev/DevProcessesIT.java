@@ -46,14 +46,25 @@ class DevProcessesIT {
         FakeLauncher.write(
                 temp,
                 before
+                        // The distribution's class path, so that its archive halves each start.
+                        + "home='"
+                        + System.getProperty("mirach.home")
+                        + "'\n"
+                        + "for raft in \"$home\"/lib/mirach-raft-*.jar; do :; done\n"
+                        + "for archive in \"$home\"/archive/*.jsa; do :; done\n"
                         + "main=io.mirach.cli.MirachCli\n"
                         + "[ \"$2\" != start ] || main=io.mirach.ops.dev.FakeMirach\n"
                         + "exec '"
                         + java
-                        + "' -XX:TieredStopAtLevel=1 -Dmirach.home='"
+                        + "' -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xlog:disable -XX:SharedArchiveFile=\"$archive\" -Dmirach.home='"
                         + temp
-                        + "' -cp '"
-                        + System.getProperty("java.class.path")
+                        + "' -cp \"$raft:$home/lib/*\":'"
+                        + Path.of(
+                                FakeMirach.class
+                                        .getProtectionDomain()
+                                        .getCodeSource()
+                                        .getLocation()
+                                        .toURI())
                         + "' $main \"$@\"\n");
     }
 

@@ -11,14 +11,13 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The class-data archive of the assembled distribution, with this test's own java. */
+/** The class-data archive that the build has made by {@code mirach prepare}. */
 @EnabledOnOs(OS.LINUX)
 @Tag("slow")
 class ArchiveIT {
@@ -47,12 +46,6 @@ class ArchiveIT {
         try (Stream<Path> files = Files.list(HOME.resolve("archive"))) {
             return files.filter(f -> f.toString().endsWith(".jsa")).findFirst().orElseThrow();
         }
-    }
-
-    @BeforeAll
-    static void prepare() throws Exception {
-        Run prepare = run(Map.of(), "prepare");
-        assertThat(prepare.exitCode()).as(prepare.output()).isZero();
     }
 
     @Test

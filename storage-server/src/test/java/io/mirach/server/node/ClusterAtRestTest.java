@@ -58,6 +58,7 @@ import io.mirach.server.time.AgreedClocks;
 import io.mirach.server.time.ClusterClock;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.UnpooledByteBufAllocator;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -87,6 +88,9 @@ import org.junit.jupiter.api.io.TempDir;
 class ClusterAtRestTest {
     private static final VolumeId VM1 = new VolumeId(1);
     private static final Duration DAY = Duration.ofDays(1);
+
+    // A stack trace for each heartbeat of three hours would take most of the time.
+    private static final ByteBufAllocator UNTRACKED = new UnpooledByteBufAllocator(false, true);
 
     @TempDir Path folder;
 
@@ -166,7 +170,7 @@ class ClusterAtRestTest {
         void hear(Opcode opcode, Object message) {
             service.handlers((caller, action, code) -> {})
                     .get(opcode)
-                    .handle(Caller.anyone(""), JsonBody.encode(message, ByteBufAllocator.DEFAULT))
+                    .handle(Caller.anyone(""), JsonBody.encode(message, UNTRACKED))
                     .join()
                     .release();
         }
