@@ -14,7 +14,7 @@ public enum ExitCode {
             6,
             "status: health is ERROR; pg verify, audit verify, verify-install: not all is proven equal"),
     UNKNOWN(7, "the outcome is unknown: look before you repeat"),
-    NODE_FAILED(8, "node start only: the node ended itself, because its disk failed"),
+    NODE_FAILED(8, "node start only: the node ended itself, because its last disk failed"),
     INTERRUPTED(130, "ended by Ctrl-C"),
     READER_GONE(141, "whoever read its output has gone, as 'head' does"),
     TERMINATED(143, "ended by SIGTERM");

@@ -151,7 +151,7 @@ public final class AdminServer implements AutoCloseable {
                 servlets ->
                         servlets.addFilter(
                                 Exchange.filter(places), "/*", EnumSet.of(DispatcherType.REQUEST)));
-        ApiRoutes routes = new ApiRoutes(config, node, membership, callers);
+        ApiRoutes routes = new ApiRoutes(config, membership, callers);
         add(routes);
         ErrorAnswers.install(config, routes.table(), callers);
     }

@@ -45,11 +45,9 @@ final class ApiRoutes {
 
     ApiRoutes(
             JavalinConfig config,
-            NodeControl node,
             Supplier<Optional<AdminServer.Membership>> membership,
             ApiCallers callers) {
         this.config = config;
-
         this.membership = membership;
         this.callers = callers;
     }

@@ -105,6 +105,15 @@ public final class ChunkService implements AutoCloseable {
         return Optional.ofNullable(groups.get(id)).map(ServedGroup::machine);
     }
 
+    /** Reads from such a state on its data dir's threads. Fails if that takes very long. */
+    public <R> CompletableFuture<R> readAside(
+            PlacementGroupId id, ChunkStateMachine machine, Supplier<R> work) {
+        ServedGroup group = groups.get(id);
+        return group == null || group.machine() != machine
+                ? noSuchGroup(id)
+                : group.readAside(work);
+    }
+
     /** The groups that are served here now. */
     Collection<ServedGroup> groups() {
         return groups.all();

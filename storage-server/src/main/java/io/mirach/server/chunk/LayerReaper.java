@@ -90,10 +90,11 @@ public final class LayerReaper implements AutoCloseable {
             } catch (MirachException e) {
                 LOG.debug("{} merges no layers now", group.id(), e);
             } catch (RuntimeException e) {
-                // It is being closed or replaced; or its disk fails, which ends the process.
+                // It is being closed or replaced; or its disk fails.
                 LOG.warn("{} cannot merge layers now: {}", group.id(), e.toString());
             }
-            waiting.put(group.machine().groupId(), plan.waitingBlocks() * Block.BYTES);
+            waiting.put(
+                    group.machine().groupId(), plans.get(group.id()).waitingBlocks() * Block.BYTES);
         }
         waitingBytes.keySet().retainAll(waiting.keySet());
         waitingBytes.putAll(waiting);
@@ -106,12 +107,7 @@ public final class LayerReaper implements AutoCloseable {
         boolean any = false;
         while (System.nanoTime() - begun < TURN_NANOS && group.leads()) {
             long from = System.nanoTime();
-            Optional<MergePlan.Step> step =
-                    plan.next(
-                            group.machine().tables(),
-                            group.machine().store(),
-                            !chunks.isRoomLow(group),
-                            layer);
+            Optional<MergePlan.Step> step = next(group, plan, layer);
             if (step.isEmpty()) {
                 return any;
             }
@@ -125,6 +121,28 @@ public final class LayerReaper implements AutoCloseable {
             pause(dueNanos - (System.nanoTime() - from));
         }
         return any;
+    }
+
+    private Optional<MergePlan.Step> next(ServedGroup group, MergePlan plan, LayerId layer)
+            throws InterruptedException {
+        ChunkStateMachine machine = group.machine();
+        try {
+            return group.readAside(
+                            () ->
+                                    plan.next(
+                                            machine.tables(),
+                                            machine.store(),
+                                            !chunks.isRoomLow(group),
+                                            layer))
+                    .get();
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof RuntimeException failure) {
+                throw failure;
+            }
+            // The reader may yet go on with it.
+            plans.put(group.id(), new MergePlan(System::nanoTime));
+            throw new MirachException(ErrorCode.TIMEOUT, "the disk of " + group.id() + " hangs", e);
+        }
     }
 
     /** Returns false if the tables are not what the step was for. */

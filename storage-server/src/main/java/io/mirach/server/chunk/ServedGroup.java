@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -23,6 +24,7 @@ import org.slf4j.LoggerFactory;
 /** A placement group that this node serves: its log, its state, and what is under way in it. */
 final class ServedGroup {
     private static final Logger LOG = LoggerFactory.getLogger(ServedGroup.class);
+    private static final long READ_ASIDE_SECONDS = 30;
 
     private final ServedDir dir;
     private final PlacementGroupId id;
@@ -101,6 +103,11 @@ final class ServedGroup {
                             }
                         });
         return outcome;
+    }
+
+    /** Reads for a thread that all data dirs share, and that a disk which hangs must not keep. */
+    <R> CompletableFuture<R> readAside(Supplier<R> work) {
+        return dir.readers().submit(work).orTimeout(READ_ASIDE_SECONDS, TimeUnit.SECONDS);
     }
 
     /** Whether this replica leads, as far as it knows. */

@@ -233,7 +233,7 @@ public final class Repairs implements DamageListener, AutoCloseable {
         } catch (InterruptedException e) {
             return;
         } catch (StoreException e) {
-            // Closed, to be moved or made anew; or its disk fails, which ends the process.
+            // Closed, to be moved or made anew; or its disk fails.
             failure = e.getMessage();
         } catch (RuntimeException e) {
             failure = e.toString();
@@ -453,8 +453,16 @@ public final class Repairs implements DamageListener, AutoCloseable {
     }
 
     void stop() {
-        thread.shutdownNow();
-        sourceThread.shutdownNow();
+        // An interrupt waits for the read that it meets, and the disk may hang.
+        Thread stopping =
+                new Thread(
+                        () -> {
+                            thread.shutdownNow();
+                            sourceThread.shutdownNow();
+                        },
+                        "mirach-repair-stop");
+        stopping.setDaemon(true);
+        stopping.start();
     }
 
     /** Waits for what is under way. */

@@ -32,7 +32,6 @@ final class Heartbeats {
     private static final Logger LOG = LoggerFactory.getLogger(Heartbeats.class);
 
     private static final Duration DEADLINE = Duration.ofSeconds(5);
-
     private static final Duration LEADER_SEARCH = Duration.ofSeconds(6);
     private static final long LATE_ANSWER_MS = 2000;
 
@@ -40,7 +39,6 @@ final class Heartbeats {
     private record Answer(HeartbeatReply reply, long atNanos) {}
 
     private final NodeIdentity identity;
-
     private final HostedGroups groups;
     private final DirKeeper dirs;
     private final Backfills backfills;
@@ -61,7 +59,6 @@ final class Heartbeats {
             MetaGroup meta,
             Supplier<ClusterImage> map) {
         this.identity = identity;
-
         this.groups = groups;
         this.dirs = dirs;
         this.backfills = backfills;
@@ -121,7 +118,6 @@ final class Heartbeats {
     private void tick() {
         try {
             noteLevel();
-
             NodeHeartbeat whole = whole();
             if (!reported.spare(shortened(whole), map.get().nodes().size())
                     && underWay.compareAndSet(false, true)) {

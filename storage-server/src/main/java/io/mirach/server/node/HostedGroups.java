@@ -44,10 +44,8 @@ public final class HostedGroups {
     private final ChunkService chunks;
     private final NodeRepairs repairs;
     private final LayerReaper reaper;
-
     // Which Raft group is which, as far as this node knows. Guarded by this.
     private final ServedByMap servedByMap = new ServedByMap();
-
     // Guarded by this.
     private Optional<ClusterImage> map = Optional.empty();
     private Optional<ClusterImage> addresses = Optional.empty();

@@ -49,7 +49,6 @@ final class MapCache {
 
     /** The map that a node begins with. Newer ones are kept from now on. */
     static ClusterMap open(NodeIdentity identity, MemberThreads threads) {
-
         // Two names: older releases would take a topology for a map without volumes.
         MapCache whole = new MapCache(identity, WHOLE, threads.node);
         MapCache topology = new MapCache(identity, TOPOLOGY, threads.node);

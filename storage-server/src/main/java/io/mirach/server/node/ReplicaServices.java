@@ -142,8 +142,7 @@ final class ReplicaServices {
         Map<Opcode, RequestHandler> handlers = new EnumMap<>(Opcode.class);
         handlers.putAll(chunks.handlers(metrics.volumes(links.map(), heads, threads.map)));
         handlers.putAll(new NodeAgent(hosted).handlers());
-        handlers.putAll(
-                new StoredCounts(chunks::machine, threads.count, System::nanoTime).handlers());
+        handlers.putAll(new StoredCounts(chunks, threads.count, System::nanoTime).handlers());
         handlers.putAll(backfills.handlers());
         handlers.putAll(digests.handlers());
         handlers.putAll(repairs.handlers());

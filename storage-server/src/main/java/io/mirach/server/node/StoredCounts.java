@@ -4,6 +4,7 @@ import io.mirach.model.PlacementGroupId;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.Opcode;
+import io.mirach.server.chunk.ChunkService;
 import io.mirach.server.chunk.ChunkStateMachine;
 import io.mirach.server.chunk.StoredCount;
 import io.mirach.server.cluster.StoredBytes;
@@ -20,7 +21,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -51,7 +51,7 @@ final class StoredCounts {
             long atNanos,
             Map<VolumeId, StoredShares> shares) {}
 
-    private final Function<PlacementGroupId, Optional<ChunkStateMachine>> machines;
+    private final ChunkService chunks;
     private final ScheduledExecutorService thread;
     private final LongSupplier nanoTime;
     // Guarded by this.
@@ -60,13 +60,10 @@ final class StoredCounts {
     private final Map<Subject, CompletableFuture<Void>> underWay = new HashMap<>();
 
     /**
-     * @param thread where counting blocks
+     * @param thread paces the steps, which run on the readers of their data dirs
      */
-    StoredCounts(
-            Function<PlacementGroupId, Optional<ChunkStateMachine>> machines,
-            ScheduledExecutorService thread,
-            LongSupplier nanoTime) {
-        this.machines = machines;
+    StoredCounts(ChunkService chunks, ScheduledExecutorService thread, LongSupplier nanoTime) {
+        this.chunks = chunks;
         this.thread = thread;
         this.nanoTime = nanoTime;
     }
@@ -91,7 +88,7 @@ final class StoredCounts {
 
     /** Completes once the newest count of the group is as new as need be, or there can be none. */
     private synchronized CompletableFuture<Void> refreshed(Subject subject) {
-        Optional<ChunkStateMachine> machine = machines.apply(subject.group());
+        Optional<ChunkStateMachine> machine = chunks.machine(subject.group());
         if (machine.isEmpty()) {
             newest.remove(subject);
             return CompletableFuture.completedFuture(null);
@@ -136,7 +133,9 @@ final class StoredCounts {
     private void step(Subject subject, Counted begun, StoredCount count) {
         long from = nanoTime.getAsLong();
         try {
-            if (count.step(EXTENTS_PER_STEP)) {
+            if (chunks.readAside(
+                            subject.group(), begun.machine(), () -> count.step(EXTENTS_PER_STEP))
+                    .join()) {
                 ended(
                         subject,
                         Optional.of(
