@@ -29,7 +29,6 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
@@ -380,12 +379,17 @@ public final class Cluster implements AutoCloseable {
                 .findFirst();
     }
 
+    /** What is waited for. */
+    public interface Condition {
+        boolean holds() throws InterruptedException;
+    }
+
     /** Waits; no answer counts as false. Fails when a node that should run has ended. */
-    public void await(String what, BooleanSupplier condition) throws InterruptedException {
+    public void await(String what, Condition condition) throws InterruptedException {
         await(what, condition, () -> "not so yet");
     }
 
-    private void await(String what, BooleanSupplier condition, Supplier<String> sight)
+    private void await(String what, Condition condition, Supplier<String> sight)
             throws InterruptedException {
         long deadline = clock.nanoTime() + LIMIT.toNanos();
         Optional<MirachException> last = Optional.empty();
@@ -396,7 +400,7 @@ public final class Cluster implements AutoCloseable {
                 }
             }
             try {
-                if (condition.getAsBoolean()) {
+                if (condition.holds()) {
                     return;
                 }
                 last = Optional.empty();

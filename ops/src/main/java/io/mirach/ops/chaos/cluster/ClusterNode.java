@@ -103,7 +103,7 @@ public final class ClusterNode {
                                     network.httpAddress(number),
                                     equipment.hostNames().named(network.raftAddress(number)),
                                     number,
-                                    2 * dirs));
+                                    dirs == 1 ? 2 : 8 * dirs));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -46,7 +46,7 @@ final class Replacement {
                 .anyMatch(each -> each.duty() == NodeDuty.State.IN_SERVICE);
     }
 
-    private static boolean isWhole(List<PgView> groups) {
+    static boolean isWhole(List<PgView> groups) {
         return groups.stream()
                 .allMatch(
                         group ->
