@@ -301,14 +301,7 @@ class CopyInPlaceTest {
 
     /** Checks that the replicas end equal; returns the bytes of all pages. */
     private long catchUp() {
-        long received = 0;
-        while (away.machine.imported().isEmpty()) {
-            try (CopyRound round = round(PAGE_BYTES)) {
-                round.finish();
-                received += round.receivedBytes;
-            }
-        }
-        away.machine.install();
+        long received = CopyRound.untilInstalled(leader, away);
         assertThat(LayerRun.digest(away)).isEqualTo(LayerRun.digest(leader));
         return received;
     }

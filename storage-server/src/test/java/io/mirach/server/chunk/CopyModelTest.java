@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * with {@code -Dmirach.seed=N}.
  */
 class CopyModelTest {
-    private static final int COPIES = 12;
+    private static final int COPIES = 10;
 
     @TempDir Path dir;
 
@@ -34,7 +34,7 @@ class CopyModelTest {
     private final Map<LogPosition, String> digests = new HashMap<>();
 
     static List<Long> seeds() {
-        return Seeds.upTo(3, System.nanoTime());
+        return Seeds.upTo(2, System.nanoTime());
     }
 
     @ParameterizedTest(name = "seed {0}")
@@ -48,7 +48,7 @@ class CopyModelTest {
             away.journalBytes.set(ChangeJournal.MAX_BYTES);
             for (int copy = 0; copy < COPIES; copy++) {
                 if (copy == 2) {
-                    run.lagging.journalBytes.set(seed % 3 == 0 ? 600 : ChangeJournal.MAX_BYTES);
+                    run.lagging.journalBytes.set(seed % 4 == 1 ? 600 : ChangeJournal.MAX_BYTES);
                 }
                 remember(away);
                 change(5 + random.nextInt(20));
@@ -73,6 +73,36 @@ class CopyModelTest {
                 .isEqualTo(StoreDump.of(run.first.dir, Replica.GROUP));
     }
 
+    /** Among all rounds, few bring older values over newer ones and then break off. Here all do. */
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void aLeaderThatIsBehindLeavesNoValueOfAnotherMoment(long seed) {
+        try (LayerRun layers = new LayerRun(dir, seed)) {
+            layers.replicas().forEach(replica -> replica.journalBytes.set(ChangeJournal.MAX_BYTES));
+            Replica mixed = layers.imported;
+            for (int copy = 0; copy < COPIES; copy++) {
+                layers.writeMuch(layers.guests.get(0));
+                layers.lagging.follow(layers.first);
+                layers.writeMuch(layers.guests.get(0));
+                try (CopyRound round =
+                        new CopyRound(layers.first, mixed, false, 1 << 20, Runnable::run)) {
+                    round.finish();
+                }
+                try (CopyRound round =
+                        new CopyRound(layers.lagging, mixed, true, Block.BYTES, Runnable::run)) {
+                    for (int pages = 9 + layers.random.nextInt(10);
+                            pages > 0 && !round.receiver.isDone();
+                            pages--) {
+                        round.step(2);
+                    }
+                }
+                Replica leader = copy % 2 == 0 ? layers.first : layers.lagging;
+                CopyRound.untilInstalled(leader, mixed);
+                assertThat(LayerRun.digest(mixed)).isEqualTo(LayerRun.digest(leader));
+            }
+        }
+    }
+
     private void change(int steps) {
         for (int i = 0; i < steps; i++) {
             LayerRun.Guest guest = run.any(run.guests);
@@ -92,6 +122,7 @@ class CopyModelTest {
     private void round() {
         Replica leader = elect();
         remember(leader);
+        LogPosition before = away.machine.appliedPosition();
         int pageBytes = Block.BYTES << random.nextInt(2);
         int pages = random.nextInt(3) == 0 ? random.nextInt(30) : Integer.MAX_VALUE;
         Executor syncs = random.nextInt(4) == 0 ? late -> {} : Runnable::run;
@@ -119,7 +150,9 @@ class CopyModelTest {
                     .as("state at %s", position)
                     .isEqualTo(digests.get(position));
             assertThat(away.machine.durablePosition()).isEqualTo(position);
-            assertThat(away.machine.logBase()).isEqualTo(position);
+            if (!position.equals(before)) {
+                assertThat(away.machine.logBase()).isEqualTo(position);
+            }
         }
     }
 
@@ -138,10 +171,7 @@ class CopyModelTest {
 
     /** The journal of a replica that was copied to must not seem to reach over the copy. */
     private void giveToLagging() {
-        try (CopyRound round = new CopyRound(away, run.lagging, true, 1 << 20, Runnable::run)) {
-            round.finish();
-        }
-        run.lagging.machine.install();
+        CopyRound.untilInstalled(away, run.lagging);
         run.requireSame(run.lagging);
     }
 

@@ -16,7 +16,7 @@ final class CopyRound implements AutoCloseable {
     final CopySource source;
     final CopyReceiver receiver;
     final Queue<ByteBuf> pages = new ArrayDeque<>();
-    long receivedBytes;
+    private long receivedBytes;
 
     /**
      * @param syncs may drop its tasks: the receiver then syncs as late as it can
@@ -24,6 +24,19 @@ final class CopyRound implements AutoCloseable {
     CopyRound(Replica from, Replica to, boolean mayBeLast, int pageBytes, Executor syncs) {
         source = from.machine.giveCopy(to.machine.copyRequest(), mayBeLast ? Long.MAX_VALUE : 0);
         receiver = to.machine.receiveCopy(source.opening(), pageBytes, syncs);
+    }
+
+    /** Returns the bytes of all pages. */
+    static long untilInstalled(Replica from, Replica to) {
+        long received = 0;
+        do {
+            try (CopyRound round = new CopyRound(from, to, true, 1 << 20, Runnable::run)) {
+                round.finish();
+                received += round.receivedBytes;
+            }
+        } while (to.machine.imported().isEmpty());
+        to.machine.install();
+        return received;
     }
 
     /** Has up to so many pages on their way. */
