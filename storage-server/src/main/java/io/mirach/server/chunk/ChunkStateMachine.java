@@ -61,15 +61,12 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
     // Held by whoever applies, also a repair.
     private final Object applyLock = new Object();
     // Copies from replicas that are ahead. Under applyLock.
-    private final List<Awaited> awaited = new ArrayList<>();
+    private final AwaitedRepairs awaited = new AwaitedRepairs();
     private boolean logOpened; // Under applyLock.
     // An entry could not be applied, and what is cached has a part of it. Under applyLock.
     private boolean stopped;
     // By the entry under way.
     private final List<DigestOrder> digestsOrdered = new ArrayList<>();
-
-    /** A copy that can be used once this replica has applied as much as it shows. */
-    private record Awaited(BlockCopy copy, CompletableFuture<Repair> outcome) {}
 
     /** The replica of {@code groupId} in these stores. */
     public ChunkStateMachine(
@@ -220,53 +217,16 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
     public CompletableFuture<Repair> repair(BlockCopy copy) {
         CompletableFuture<Repair> outcome = new CompletableFuture<>();
         synchronized (applyLock) {
-            awaited.add(new Awaited(copy, outcome));
+            awaited.add(copy, outcome);
             repairAwaited();
         }
         return outcome;
     }
 
     private void repairAwaited() {
-        if (stopped || isMixed()) {
-            return;
+        if (!stopped && !isMixed()) {
+            awaited.repair(store, tables, blocks);
         }
-        long applied = appliedPosition().index();
-        awaited.removeIf(
-                each -> {
-                    if (each.outcome().isDone()) {
-                        return true;
-                    }
-                    if (applied < each.copy().changedIndex()) {
-                        return false;
-                    }
-                    try {
-                        each.outcome().complete(repairNow(each.copy(), applied));
-                    } catch (RuntimeException e) {
-                        each.outcome().completeExceptionally(e);
-                    }
-                    return true;
-                });
-    }
-
-    private Repair repairNow(BlockCopy copy, long applied) {
-        Optional<Integer> blocksPerExtent =
-                tables.layer(copy.layer())
-                        .flatMap(layer -> tables.volume(layer.volume()))
-                        .map(state -> state.volume().blocksPerExtent());
-        if (blocksPerExtent.isEmpty()) {
-            return Repair.NO_LAYER;
-        }
-        try (ChunkBatch batch = store.begin()) {
-            if (!blocks.repair(batch, copy, blocksPerExtent.get(), applied)) {
-                return Repair.OUTDATED;
-            }
-            batch.commitRepair();
-        } catch (RuntimeException e) {
-            // What is cached of it was perhaps not stored.
-            blocks.forget(copy.layer());
-            throw e;
-        }
-        return Repair.DONE;
     }
 
     /** Whether the group has a layer, as of the newest entry applied; for any thread. */

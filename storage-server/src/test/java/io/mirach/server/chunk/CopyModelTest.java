@@ -1,6 +1,7 @@
 package io.mirach.server.chunk;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.mirach.model.Block;
 import io.mirach.raft.LogPosition;
@@ -146,6 +147,9 @@ class CopyModelTest {
         }
         if (!away.machine.isMixed()) {
             LogPosition position = away.machine.appliedPosition();
+            assertThatCode(() -> LayerRun.digest(away))
+                    .as("blocks fit the tables")
+                    .doesNotThrowAnyException();
             assertThat(LayerRun.digest(away))
                     .as("state at %s", position)
                     .isEqualTo(digests.get(position));
