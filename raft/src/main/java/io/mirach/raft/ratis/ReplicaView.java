@@ -225,7 +225,14 @@ final class ReplicaView {
         boolean open = log.isOpened();
         List<ReplicaStatus.Follower> followers = new ArrayList<>();
         if (leads()) {
-            appenders.forEach((peer, appender) -> followers.add(appender.status(peer)));
+            appenders.forEach(
+                    (peer, appender) -> {
+                        // A replica that has left the group would seem silent for the rest of the
+                        // term.
+                        if (appender.isRunning() || knows(division.getRaftConf(), Set.of(peer))) {
+                            followers.add(appender.status(peer));
+                        }
+                    });
         }
         RaftConfiguration configuration = division.getRaftConf();
         return new ReplicaStatus(
