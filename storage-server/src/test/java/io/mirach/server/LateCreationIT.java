@@ -22,7 +22,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletionException;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -67,8 +70,52 @@ class LateCreationIT {
                     .isInstanceOfSatisfying(
                             MirachException.class,
                             e -> assertThat(e.code()).isEqualTo(ErrorCode.CONFLICT));
+            // Nor does a late order give it a vote. That is refused by whoever leads.
+            await().atMost(Duration.ofSeconds(60))
+                    .untilAsserted(
+                            () ->
+                                    assertThat(group.replicaSet().replicas())
+                                            .anySatisfy(
+                                                    asked ->
+                                                            assertThatThrownBy(
+                                                                            () ->
+                                                                                    promote(
+                                                                                            connections,
+                                                                                            image,
+                                                                                            group,
+                                                                                            asked,
+                                                                                            other))
+                                                                    .hasMessageContaining(
+                                                                            "is no learner")));
             assertThat(cluster.failures).isEmpty();
         }
+    }
+
+    private static void promote(
+            NodeConnections connections,
+            ClusterImage image,
+            PlacementGroup group,
+            Replica asked,
+            StorageNode stranger) {
+        Set<UUID> expected =
+                group.replicaSet().replicas().stream()
+                        .map(Replica::dataDir)
+                        .collect(Collectors.toSet());
+        List<ReplicaOrder.Member> voters =
+                image.nodes().values().stream()
+                        .map(node -> node.dataDirs().get(0))
+                        .filter(
+                                dir ->
+                                        expected.contains(dir.id())
+                                                || stranger.dataDirs().contains(dir))
+                        .map(dir -> new ReplicaOrder.Member(dir.id(), dir.raftAddress()))
+                        .toList();
+        send(
+                connections,
+                image.nodes().get(asked.node()),
+                Opcode.CHANGE_MEMBERS,
+                new ReplicaOrder.ChangeMembers(
+                        asked.dataDir(), group.raftGroupId(), expected, voters, List.of()));
     }
 
     private static void order(NodeConnections connections, PlacementGroup group, StorageNode node) {
@@ -80,12 +127,17 @@ class LateCreationIT {
                         group.raftGroupId(),
                         List.of(new ReplicaOrder.Member(dir.id(), dir.raftAddress())),
                         Optional.empty());
+        send(connections, node, Opcode.CREATE_REPLICA, create);
+    }
+
+    private static void send(
+            NodeConnections connections, StorageNode node, Opcode opcode, Object order) {
         try {
             connections
                     .request(
                             node.nativeAddress(),
-                            Opcode.CREATE_REPLICA,
-                            JsonBody.encode(create, ByteBufAllocator.DEFAULT),
+                            opcode,
+                            JsonBody.encode(order, ByteBufAllocator.DEFAULT),
                             Duration.ofSeconds(30))
                     .join()
                     .release();

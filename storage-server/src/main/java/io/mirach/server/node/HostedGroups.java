@@ -9,6 +9,7 @@ import io.mirach.model.StorageNode;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.raft.LogPosition;
+import io.mirach.raft.Members;
 import io.mirach.raft.Peer;
 import io.mirach.raft.RaftGroupMembers;
 import io.mirach.raft.ReadLease;
@@ -238,7 +239,27 @@ public final class HostedGroups {
             Set<UUID> expectedVoters,
             List<Peer> voters,
             List<Peer> learners) {
-        return log(dataDir, raftGroupId).changeMembers(expectedVoters, voters, learners);
+        ReplicatedLog<?> log = log(dataDir, raftGroupId);
+        return CompletableFuture.runAsync(
+                        () -> requireMembers(log.status(), voters), dir(dataDir).looking())
+                .thenCompose(checked -> log.changeMembers(expectedVoters, voters, learners));
+    }
+
+    /**
+     * A promotion that comes after its move was cancelled would leave a voter that the map does not
+     * know, perhaps beside another on the same node.
+     */
+    private static void requireMembers(ReplicaStatus status, List<Peer> voters) {
+        Members members = status.members();
+        for (Peer voter : voters) {
+            if (status.role() == ReplicaStatus.Role.LEADER
+                    && !members.voters().contains(voter.id())
+                    && !members.learners().contains(voter.id())) {
+                throw new MirachException(
+                        ErrorCode.CONFLICT,
+                        "data dir " + voter.id() + " is no learner, and gets no vote");
+            }
+        }
     }
 
     /** Offers what the map says of the groups here to block requests, and nothing else. */

@@ -186,6 +186,9 @@ class PlacementModelTest {
             if (groups.get(s.group().raftGroupId()).spoiled.contains(s.dataDir())) {
                 return; // It is not proven to hold what the leader holds.
             }
+            if (!groups.get(s.group().raftGroupId()).learners.contains(s.dataDir())) {
+                return; // Its node gives a vote only to a learner.
+            }
             Set<UUID> voters = known(s.members().voters());
             voters.add(s.dataDir());
             s.insteadOf().ifPresent(voters::remove);
@@ -321,7 +324,7 @@ class PlacementModelTest {
         for (PlacementGroup group : image().placementGroups().values()) {
             RaftGroupModel raft = groups.get(group.raftGroupId());
             for (DataDir dir : node.dataDirs()) {
-                if (raft.bornAt.containsKey(dir.id()) && raft.spoiled.isEmpty()) {
+                if (isUp(dir.id()) && raft.bornAt.containsKey(dir.id()) && raft.spoiled.isEmpty()) {
                     raft.spoiled.add(dir.id());
                     return;
                 }
@@ -389,7 +392,7 @@ class PlacementModelTest {
         singleDisks = true;
         form(3, 8);
         churn(2);
-        image().nodes().values().forEach(disks::add);
+        new TreeMap<>(image().nodes()).values().forEach(disks::add);
         settle();
         disks.assertSettled();
     }
