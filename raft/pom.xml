@@ -11,11 +11,6 @@
   <artifactId>mirach-raft</artifactId>
   <name>Mirach: replicated log</name>
 
-  <properties>
-    <!-- With fewer, half of two cores is idle. -->
-    <mirach.it.forks>6</mirach.it.forks>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>org.apache.ratis</groupId>
