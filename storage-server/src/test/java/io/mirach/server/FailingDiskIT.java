@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.mirach.admin.CreateVolumeRequest;
+import io.mirach.admin.DiskClient;
+import io.mirach.admin.DiskView;
 import io.mirach.admin.InitRequest;
 import io.mirach.client.AttachedVolume;
 import io.mirach.model.Attachment;
@@ -12,6 +14,7 @@ import io.netty.buffer.Unpooled;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -49,14 +52,14 @@ class FailingDiskIT {
             cluster.stop(0);
             Files.move(first, aside);
             cluster.start(0);
-            awaitServing(cluster, second);
+            awaitFirst(cluster, DiskView.State.MISSING, "none of the");
             Files.move(first, folder.resolve("covered"));
             Files.move(aside, first);
-            awaitServing(cluster, first, second);
+            awaitFirst(cluster, DiskView.State.SERVING, "");
 
             Files.move(first, aside);
             exchange(volume, 1, 2);
-            awaitServing(cluster, second);
+            awaitFirst(cluster, DiskView.State.FAILED, "");
             exchange(volume, 2, 3);
 
             cluster.stop(0);
@@ -64,7 +67,7 @@ class FailingDiskIT {
             Files.copy(aside.resolve("mirach-dir.json"), first.resolve("mirach-dir.json"));
             Files.writeString(damaged.resolve("CURRENT"), "MANIFEST-0");
             cluster.start(0);
-            awaitServing(cluster, second);
+            awaitFirst(cluster, DiskView.State.FAILED, "MANIFEST-0");
             exchange(volume, 3, 4);
             assertThat(cluster.failures).isEmpty();
 
@@ -75,15 +78,22 @@ class FailingDiskIT {
         }
     }
 
-    private static void awaitServing(InProcessCluster cluster, Path... dirs) {
+    /** Until the node says so of its first disk, and serves with the second. */
+    private static void awaitFirst(InProcessCluster cluster, DiskView.State state, String reason) {
         await().atMost(SOON)
                 .ignoreExceptions()
                 .untilAsserted(
-                        () ->
-                                assertThat(cluster.admin(0).df().rows())
-                                        .filteredOn(row -> row.node().equals(cluster.name(0)))
-                                        .map(row -> Path.of(row.path()))
-                                        .containsExactlyInAnyOrder(dirs));
+                        () -> {
+                            List<DiskView> disks =
+                                    new DiskClient(cluster.admin(0)).of(cluster.name(0));
+                            assertThat(disks)
+                                    .map(disk -> Path.of(disk.path()))
+                                    .isEqualTo(cluster.config(0).dataDirs());
+                            assertThat(disks)
+                                    .map(DiskView::state)
+                                    .containsExactly(state, DiskView.State.SERVING);
+                            assertThat(disks.get(0).reason()).contains(reason);
+                        });
     }
 
     private static void exchange(AttachedVolume volume, int expected, int next) throws Exception {

@@ -133,6 +133,7 @@ public final class RatisHost implements RaftHost {
             throws IOException {
         // Ratis would end the process if the address is taken. That is the caller's to decide.
         ExitUtils.disableSystemExit();
+        AbandonedLogs.remove(config.storageDir());
         RatisHost host = null;
         try {
             host =
@@ -397,7 +398,6 @@ public final class RatisHost implements RaftHost {
         leases.close();
         timer.close();
         SyncTimes.forget(serverId());
-        AbandonedLogs.remove(config.storageDir());
     }
 
     /** What groups see of their host. */

@@ -4,8 +4,10 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
 import io.mirach.protocol.Json;
+import io.mirach.tls.PrivateFiles;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -120,8 +122,9 @@ final class Disks implements AutoCloseable {
                     List.copyOf(stored.values()).stream()
                             .max(Comparator.comparingLong(DirRoster::version))
                             .orElse(DirRoster.EMPTY);
+            DirRoster known = roster.version() > 0 ? roster : rosterInStateDir();
             List<Disk> named =
-                    roster.all()
+                    known.all()
                             .filter(dir -> !dir.path().isEmpty() && holder(dir.id()).isEmpty())
                             .map(dir -> Path.of(dir.path()))
                             .distinct()
@@ -130,21 +133,39 @@ final class Disks implements AutoCloseable {
                             .toList();
             awaitEach(named, Disk::look);
             found =
-                    named.stream()
-                            .filter(
-                                    disk ->
-                                            disk.id()
-                                                    .filter(
-                                                            id ->
-                                                                    roster.lists(id)
-                                                                            && holder(id)
-                                                                                    .equals(
-                                                                                            Optional
-                                                                                                    .of(
-                                                                                                            disk)))
-                                                    .isPresent())
+                    known.all()
+                            .flatMap(dir -> holder(dir.id()).stream())
+                            .filter(named::contains)
                             .toList();
         }
+    }
+
+    /** It only says where to look: the folders of the configuration may all be gone. */
+    private DirRoster rosterInStateDir() {
+        Optional<Path> file = fileInStateDir().filter(Files::exists);
+        try {
+            return file.isEmpty() ? DirRoster.EMPTY : parse(Files.readAllBytes(file.get()));
+        } catch (IOException e) {
+            LOG.warn("{} cannot be read: {}", file.get(), e.toString());
+            return DirRoster.EMPTY;
+        }
+    }
+
+    private Optional<Path> fileInStateDir() {
+        return config.security().stateDir().map(folder -> folder.resolve(DirRoster.FILE));
+    }
+
+    /** Blocks. */
+    void writeRosterToStateDir() throws IOException {
+        Optional<Path> file = fileInStateDir();
+        if (file.isPresent()) {
+            PrivateFiles.replace(file.get(), Json.mapper().writeValueAsString(roster));
+        }
+    }
+
+    private static DirRoster parse(byte[] bytes) throws IOException {
+        DirRoster read = Json.mapper().readValue(bytes, DirRoster.class);
+        return read != null && read.format() == DirRoster.FORMAT ? read : DirRoster.EMPTY;
     }
 
     private void readRoster(NodeDir dir) throws IOException {
@@ -153,10 +174,7 @@ final class Disks implements AutoCloseable {
             return;
         }
         try {
-            DirRoster read = Json.mapper().readValue(bytes.get(), DirRoster.class);
-            if (read != null && read.format() == DirRoster.FORMAT) {
-                stored.put(dir, read);
-            }
+            stored.put(dir, parse(bytes.get()));
         } catch (JsonProcessingException e) {
             LOG.warn("{} in {} is damaged, and is written again", DirRoster.FILE, dir.path());
         }
@@ -172,11 +190,7 @@ final class Disks implements AutoCloseable {
                     .ifPresent(
                             id ->
                                     present.add(
-                                            new DirRoster.Entry(
-                                                    id,
-                                                    config.dataDirs().indexOf(disk.path()),
-                                                    "",
-                                                    "")));
+                                            new DirRoster.Entry(id, all().indexOf(disk), "", "")));
         }
         Set<UUID> listed = inKeptMap.stream().map(DataDir::id).collect(Collectors.toSet());
         roster =

@@ -88,6 +88,11 @@ final class NewDirs {
         }
         disks.change(roster -> roster.lists(id) ? roster : roster.preparing(entry));
         Disks.awaitEach(disks.sound(), identity::update);
+        try {
+            disks.writeRosterToStateDir();
+        } catch (IOException e) {
+            throw new MirachException(ErrorCode.INTERNAL, "cannot write to the state-dir: " + e, e);
+        }
         return entry;
     }
 

@@ -101,14 +101,29 @@ public final class ChunkStores implements AutoCloseable {
             handles.put(names.get(i), opened.get(i));
             unreadable.opened(names.get(i), opened.get(i));
         }
-        unreadable.checkTables(db);
-        this.failures = new BackgroundFailures(db, dir, unreadable, freeSpace, failureListener);
+        try {
+            unreadable.checkTables(db);
+            this.families = new GroupFamilies(dir);
+            this.failures = new BackgroundFailures(db, dir, unreadable, freeSpace, failureListener);
+        } catch (RocksDBException | IOException | RuntimeException e) {
+            closeDatabase();
+            throw e;
+        }
         int rocksFiles = options.database().maxOpenFiles();
         this.segments =
                 new SegmentFiles(
                         dir.resolve(SEGMENTS), () -> memory.segmentFilesBeside(rocksFiles));
         this.reclaimer = new SpaceReclaimer(dir);
-        this.families = new GroupFamilies(dir);
+        try {
+            dropLeftovers(names);
+        } catch (IOException | RuntimeException e) {
+            abandon(e);
+            close();
+            throw e;
+        }
+    }
+
+    private void dropLeftovers(List<String> names) throws IOException {
         for (String name : names) {
             // A process that died between two steps has left them.
             if (name.startsWith(CHUNK_PREFIX)
@@ -152,6 +167,9 @@ public final class ChunkStores implements AutoCloseable {
         } catch (RocksDBException | IOException e) {
             freeSpace.close();
             throw new StoreException("cannot open the store in " + dir, e);
+        } catch (RuntimeException e) {
+            freeSpace.close();
+            throw e;
         }
     }
 
@@ -380,10 +398,7 @@ public final class ChunkStores implements AutoCloseable {
         failures.refuseWrites(new StoreException(dir + " was given up", cause));
     }
 
-    /**
-     * Ends the background jobs of a store that is abandoned and not closed yet. Not while its disk
-     * hangs: RocksDB may wait for it under a lock that all stores of the process need.
-     */
+    /** After {@link #abandon}. Not while the disk hangs: it takes a lock that all stores need. */
     public void cancelJobs() {
         db.cancelAllBackgroundWork(false);
         reclaimer.stop();
@@ -415,13 +430,17 @@ public final class ChunkStores implements AutoCloseable {
                         .orElseGet(() -> new StoreException("cannot close the store in " + dir, e));
             } finally {
                 failures.close();
-                handles.values().forEach(ColumnFamilyHandle::close);
-                handles.clear();
-                db.close();
-                options.close();
-                rate.close();
+                closeDatabase();
             }
         }
+    }
+
+    private void closeDatabase() {
+        handles.values().forEach(ColumnFamilyHandle::close);
+        handles.clear();
+        db.close();
+        options.close();
+        rate.close();
     }
 
     private Set<UUID> groups(String prefix) {

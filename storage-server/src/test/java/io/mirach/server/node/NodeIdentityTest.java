@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -139,6 +140,11 @@ class NodeIdentityTest {
 
     @Test
     void addedAndRemovedDirsAreRememberedOverRestarts() throws IOException {
+        config =
+                config.with(
+                        new SecurityConfig(
+                                Optional.of(Files.createDirectory(folder.resolve("state"))),
+                                Optional.empty()));
         List<DataDir> listed = new ArrayList<>(initialised(4).dataDirs());
         Path added = Files.createDirectory(folder.resolve("added"));
         DataDir prepared;
@@ -159,6 +165,15 @@ class NodeIdentityTest {
         try (NodeIdentity node = NodeIdentity.open(config)) {
             assertThat(node.asStorageNode().dataDirs()).isEqualTo(listed);
             assertThat(node.dirs()).map(NodeDir::path).contains(added);
+            node.update(node.disks().at(added).orElseThrow()).join();
+        }
+
+        for (int i = 0; i < 3; i++) {
+            Files.move(dir(i), folder.resolve("pulled-" + i));
+        }
+        try (NodeIdentity node = NodeIdentity.open(config)) {
+            assertThat(node.asStorageNode().dataDirs()).isEqualTo(listed);
+            assertThat(node.dirs()).map(NodeDir::path).containsExactly(added);
         }
     }
 

@@ -129,6 +129,34 @@ class HandOverTest {
     }
 
     @Test
+    void aStoreThatFailsToOpenLetsItsFilesGo() throws IOException {
+        write(FROM, 1, POSITION);
+        Files.writeString(dir.resolve("groups.json"), "{");
+        assertThatThrownBy(this::reopen).isInstanceOf(StoreException.class);
+
+        Files.delete(dir.resolve("groups.json"));
+        reopen();
+        assertThat(positionOf(FROM)).isEqualTo(POSITION);
+    }
+
+    @Test
+    void anAbandonedStoreTakesNoWrites() {
+        write(FROM, 1, POSITION);
+        stores.abandon(new IOException("Input/output error"));
+
+        assertThatThrownBy(
+                        () ->
+                                write(
+                                        FROM,
+                                        2,
+                                        new LogPosition(POSITION.term(), POSITION.index() + 1)))
+                .hasMessageContaining("given up");
+        stores.cancelJobs();
+        reopen();
+        assertThat(positionOf(FROM)).isEqualTo(POSITION);
+    }
+
+    @Test
     void importThatWasUnderWayIsLeftBehind() {
         write(FROM, 1, POSITION);
         stores.importOf(FROM);

@@ -19,7 +19,7 @@ public final class AbandonedLogs {
         FOLDERS.add(storageDir.toAbsolutePath());
     }
 
-    /** All its logs are closed. */
+    /** A new host begins there. The close of the old one does not wait for writers that hang. */
     public static void remove(Path storageDir) {
         FOLDERS.remove(storageDir.toAbsolutePath());
     }
