@@ -30,9 +30,8 @@ final class DigestJob {
     final BooleanSupplier isSpaceLow;
     private final StateExport state;
     private final DamageListener damageListener;
-    // Guarded by this. The state is closed once the job has ended and no step reads it.
+    // Guarded by this.
     private ReplicaDigest answer;
-    private boolean reads;
     // Confined to the thread that takes the steps.
     private final StateDigest digest = new StateDigest();
     private Optional<StatePiece> piece = Optional.empty();
@@ -65,8 +64,14 @@ final class DigestJob {
         return answer.state() == ReplicaDigest.State.RUNNING;
     }
 
-    /** The lowest goes first: what a vote waits for, other certifications, the rest. */
+    /**
+     * The lowest goes first: what is only to be closed, what a vote waits for, other
+     * certifications, the rest.
+     */
     int rank() {
+        if (!isRunning()) {
+            return -1;
+        }
         return order.piece().equals(Optional.of(DigestPiece.RECORDS)) ? 0 : order.urgent() ? 1 : 2;
     }
 
@@ -82,20 +87,16 @@ final class DigestJob {
                             answer.totalBlocks(),
                             answer.bytes(),
                             because);
-            if (!reads) {
-                state.close();
-            }
         }
+    }
+
+    /** Lets go of the state. May wait for the disk, so no lock must be held. */
+    void close() {
+        state.close();
     }
 
     /** Hashes a page, or ends the job. Blocks on the disk; returns the bytes that it read. */
     long step(ByteBufAllocator allocator) {
-        synchronized (this) {
-            if (!isRunning()) {
-                return 0;
-            }
-            reads = true;
-        }
         long before = digest.bytes();
         try {
             hash(allocator);
@@ -113,14 +114,6 @@ final class DigestJob {
         } catch (RuntimeException e) {
             LOG.error("group {} could not be hashed", group, e);
             giveUp(String.valueOf(e));
-        }
-        boolean ended;
-        synchronized (this) {
-            reads = false;
-            ended = !isRunning();
-        }
-        if (ended) {
-            state.close();
         }
         return digest.bytes() - before;
     }

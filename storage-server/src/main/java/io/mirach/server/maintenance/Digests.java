@@ -84,10 +84,19 @@ public final class Digests implements AutoCloseable {
             DigestOrder order,
             StateExport state,
             BooleanSupplier isSpaceLow) {
-        dirs.computeIfAbsent(dataDir, Dir::new)
-                .add(
-                        new DigestJob(
-                                raftGroupId, order, state, isSpaceLow, damageOfDir.apply(dataDir)));
+        DigestJob job =
+                new DigestJob(raftGroupId, order, state, isSpaceLow, damageOfDir.apply(dataDir));
+        if (!dirs.computeIfAbsent(dataDir, Dir::new).add(job)) {
+            job.close();
+        }
+    }
+
+    /**
+     * A data dir has failed or is let go. If it is opened again it gets another thread, for this
+     * one may hang.
+     */
+    public void release(UUID dataDir) {
+        Optional.ofNullable(dirs.remove(dataDir)).ifPresent(Dir::stop);
     }
 
     /** The opcode that this answers. */
@@ -108,8 +117,7 @@ public final class Digests implements AutoCloseable {
         Optional<DigestJob> known =
                 Optional.ofNullable(dirs.get(query.dataDir()))
                         .flatMap(dir -> dir.find(query.raftGroupId(), query.id()));
-        // A job on a disk that hangs would run for ever.
-        if (known.isPresent() && (applied.isPresent() || !known.get().isRunning())) {
+        if (known.isPresent()) {
             return known.get().answer();
         }
         if (applied.isEmpty()) {
@@ -125,6 +133,8 @@ public final class Digests implements AutoCloseable {
         private final UUID id;
         // Guarded by this; the oldest first.
         private final List<DigestJob> jobs = new ArrayList<>();
+        // Those whose state the thread has yet to close.
+        private final List<DigestJob> open = new ArrayList<>();
         private boolean works;
 
         Dir(UUID id) {
@@ -137,10 +147,9 @@ public final class Digests implements AutoCloseable {
                     .findFirst();
         }
 
-        synchronized void add(DigestJob job) {
+        synchronized boolean add(DigestJob job) {
             if (closed || find(job.group, job.order.id()).isPresent()) {
-                job.giveUp("nobody will ask for it");
-                return;
+                return false;
             }
             List<DigestJob> earlier =
                     jobs.stream()
@@ -156,6 +165,7 @@ public final class Digests implements AutoCloseable {
                 jobs.remove(0).giveUp("too many digests were ordered");
             }
             jobs.add(job);
+            open.add(job);
             notifyAll();
             if (!works) {
                 Thread thread = new Thread(this::work, "mirach-digest-" + id);
@@ -163,17 +173,24 @@ public final class Digests implements AutoCloseable {
                 thread.start();
                 works = true;
             }
+            return true;
         }
 
         private void work() {
             for (Optional<DigestJob> next = next(); next.isPresent(); next = next()) {
                 DigestJob job = next.get();
+                if (!job.isRunning()) {
+                    job.close();
+                    forget(job);
+                    continue;
+                }
                 if (!awaitDue(job)) {
                     continue;
                 }
                 if (job.isSpaceLow.getAsBoolean()) {
                     // What has been overwritten since cannot be freed while the state is held.
                     job.giveUp("the disk is nearly full");
+                    continue;
                 }
                 long now = System.nanoTime();
                 long lateNanos = Math.max(0, Math.min(now - job.dueNanos, SLACK_NANOS));
@@ -189,16 +206,19 @@ public final class Digests implements AutoCloseable {
             return next;
         }
 
+        private synchronized void forget(DigestJob job) {
+            open.remove(job);
+        }
+
         private Optional<DigestJob> first() {
-            return jobs.stream()
-                    .filter(DigestJob::isRunning)
+            return open.stream()
                     .reduce((older, newer) -> newer.rank() < older.rank() ? newer : older);
         }
 
-        /** Returns false as soon as it is another job's turn. */
+        /** Returns false as soon as it has ended, or it is another job's turn. */
         private synchronized boolean awaitDue(DigestJob job) {
             try {
-                while (first().equals(Optional.of(job))) {
+                while (job.isRunning() && first().equals(Optional.of(job))) {
                     long leftNanos = job.dueNanos - System.nanoTime();
                     if (leftNanos <= 0) {
                         return true;
@@ -212,7 +232,7 @@ public final class Digests implements AutoCloseable {
         }
 
         synchronized void stop() {
-            jobs.forEach(job -> job.giveUp("the node is stopping"));
+            jobs.forEach(job -> job.giveUp("its data dir is being closed"));
             notifyAll();
         }
 

@@ -334,6 +334,7 @@ final class HostedDir implements Backfills.Dir, AutoCloseable {
 
     /** Ends what the node does for this dir, before it is closed. Never blocks. */
     void release() {
+        around.digests().release(id);
         around.repairs().drop(id);
         around.backfills().release(this);
     }
