@@ -134,6 +134,12 @@ public interface RaftHost extends AutoCloseable {
      */
     Duration syncTime();
 
+    /**
+     * Has a replica here lead only if no other can: when it misses a leader, it gives the others
+     * the longest election timeout before it asks for votes. Not stored. Never blocks.
+     */
+    void standLast(UUID groupId, boolean last);
+
     /** For how long the oldest fsync under way has lasted; zero if there is none. Never blocks. */
     Duration pendingSyncTime();
 

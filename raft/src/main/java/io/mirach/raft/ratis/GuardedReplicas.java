@@ -2,15 +2,18 @@ package io.mirach.raft.ratis;
 
 import io.mirach.raft.ratis.peer.VoteGuard;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.LongSupplier;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** What the guard of votes sees of a host's groups. Thread-safe. */
-record GuardedReplicas(RatisGroups groups) implements VoteGuard.Replicas {
+record GuardedReplicas(RatisGroups groups, LongSupplier nanoTime, Duration headStart)
+        implements VoteGuard.Replicas {
     private static final Logger LOG = LoggerFactory.getLogger(GuardedReplicas.class);
 
     @Override
@@ -45,7 +48,17 @@ record GuardedReplicas(RatisGroups groups) implements VoteGuard.Replicas {
 
     @Override
     public void led(UUID groupId) {
-        groups.find(groupId).ifPresent(group -> group.votingRight().excluded(false));
+        groups.find(groupId).ifPresent(group -> group.votingRight().led());
+    }
+
+    @Override
+    public boolean holdsBack(UUID groupId) {
+        return groups.find(groupId)
+                .filter(
+                        group ->
+                                group.votingRight()
+                                        .holdsBack(nanoTime.getAsLong(), headStart.toNanos()))
+                .isPresent();
     }
 
     @Override

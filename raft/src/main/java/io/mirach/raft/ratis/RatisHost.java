@@ -86,7 +86,11 @@ public final class RatisHost implements RaftHost {
         this.management = executor("mirach-groups-" + shortId);
         this.checkpoints = executor("mirach-checkpoint-" + shortId);
         this.groups = new RatisGroups(replicas, stateMachines, this::now, new ServedHere());
-        this.guard = new VoteGuard(config.storageDir(), this::failed, new GuardedReplicas(groups));
+        this.guard =
+                new VoteGuard(
+                        config.storageDir(),
+                        this::failed,
+                        new GuardedReplicas(groups, timer::nanoTime, config.electionTimeoutMax()));
         this.histories =
                 new Histories("mirach-history-" + shortId, groups, timer::nanoTime, this::outvoted);
     }
@@ -307,6 +311,11 @@ public final class RatisHost implements RaftHost {
             done.completeExceptionally(new IOException("the Raft host is closed", e));
         }
         return done;
+    }
+
+    @Override
+    public void standLast(UUID groupId, boolean last) {
+        groups.find(groupId).ifPresent(group -> group.votingRight().standLast(last));
     }
 
     @Override

@@ -34,6 +34,9 @@ final class VotingRight {
     private volatile long bornAt = -1;
     private volatile boolean excluded;
     private volatile OptionalLong yieldsUntilNanos = OptionalLong.empty();
+    private volatile boolean standsLast;
+    // When it first wanted votes after it had heard a leader, if it stands last.
+    private volatile OptionalLong leaderlessNanos = OptionalLong.empty();
     // What Ratis was told last. Written by the propose thread.
     private volatile boolean paused;
 
@@ -58,6 +61,29 @@ final class VotingRight {
     boolean yields(long nowNanos) {
         return view.currentTerm() == 0
                 && yieldsUntilNanos.stream().anyMatch(until -> nowNanos - until < 0);
+    }
+
+    /** See {@link io.mirach.raft.RaftHost#standLast}. */
+    void standLast(boolean last) {
+        standsLast = last;
+    }
+
+    /** This replica misses a leader; returns whether it still leaves the election to the others. */
+    boolean holdsBack(long nowNanos, long forNanos) {
+        if (!standsLast) {
+            return false;
+        }
+        long since = leaderlessNanos.orElse(nowNanos);
+        leaderlessNanos = OptionalLong.of(since);
+        return nowNanos - since < forNanos;
+    }
+
+    /** A leader was heard. */
+    void led() {
+        excluded(false);
+        if (leaderlessNanos.isPresent()) {
+            leaderlessNanos = OptionalLong.empty();
+        }
     }
 
     boolean isLearning() {

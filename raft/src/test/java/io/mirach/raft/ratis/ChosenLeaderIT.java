@@ -90,6 +90,18 @@ class ChosenLeaderIT {
         }
     }
 
+    @Test
+    void oneThatStandsLastLeadsIfNoOtherCan() {
+        try (TestCluster cluster = new TestCluster(directory, 3, TestCluster::quick)) {
+            Node absent = cluster.nodes.get(0);
+            absent.stop();
+            UUID group = createOnAllBut(absent, cluster).groupId();
+            cluster.nodes.subList(1, 3).forEach(node -> node.host.standLast(group, true));
+
+            assertThat(cluster.leader(group)).isNotSameAs(absent);
+        }
+    }
+
     private static RaftGroupMembers createOnAllBut(Node first, TestCluster cluster) {
         UUID group = UUID.randomUUID();
         var members =

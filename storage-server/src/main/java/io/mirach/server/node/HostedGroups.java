@@ -4,6 +4,7 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.DataDir;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Proofs;
 import io.mirach.model.Replica;
 import io.mirach.model.StorageNode;
 import io.mirach.protocol.ErrorCode;
@@ -300,6 +301,7 @@ public final class HostedGroups {
             for (Replica replica : group.replicaSet().holders()) {
                 HostedDir dir = dirs.get(replica.dataDir());
                 if (dir != null) {
+                    dir.host().standLast(group.raftGroupId(), Proofs.of(group).unproven(dir.id()));
                     serve(dir, group.id(), group.raftGroupId());
                 }
             }
@@ -366,8 +368,8 @@ public final class HostedGroups {
     }
 
     /**
-     * Hands every leadership to the follower that is furthest. Completes, never with a failure,
-     * when that is done or cannot be.
+     * Hands every leadership to the follower that is furthest, if possible a proven one. Completes,
+     * never with a failure, when that is done or cannot be.
      */
     CompletableFuture<Void> handOver() {
         List<CompletableFuture<Void>> handed = new ArrayList<>();
@@ -380,16 +382,20 @@ public final class HostedGroups {
                                         handed.add(
                                                 CompletableFuture.completedFuture(log)
                                                         .thenComposeAsync(
-                                                                HostedGroups::handOver,
-                                                                dir.looking())));
+                                                                this::handOver, dir.looking())));
             }
         }
         return CompletableFuture.allOf(handed.toArray(CompletableFuture[]::new));
     }
 
-    private static CompletableFuture<Void> handOver(ReplicatedLog<?> log) {
+    private CompletableFuture<Void> handOver(ReplicatedLog<?> log) {
         ReplicaStatus status = log.status();
-        return status.successor()
+        Proofs proofs;
+        synchronized (this) {
+            proofs = servedByMap.proofs(status.groupId());
+        }
+        return status.successor(peer -> !proofs.unproven(peer))
+                .or(status::successor)
                 .map(log::transferLeadership)
                 .orElseGet(() -> CompletableFuture.completedFuture(null))
                 .handle(

@@ -3,6 +3,7 @@ package io.mirach.server.node;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Proofs;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -73,6 +74,14 @@ final class ServedByMap {
                                         ? group.state() == PlacementGroup.State.ACTIVE
                                         : group.recovery().stream()
                                                 .anyMatch(r -> r.replaced().contains(raftGroupId)));
+    }
+
+    Proofs proofs(UUID raftGroupId) {
+        return groups.values().stream()
+                .filter(group -> group.raftGroupId().equals(raftGroupId))
+                .findFirst()
+                .map(Proofs::of)
+                .orElse(Proofs.NONE);
     }
 
     /** Whether the newest map here names another Raft group for it, or none that is served. */

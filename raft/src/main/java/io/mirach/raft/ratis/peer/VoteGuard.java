@@ -64,6 +64,11 @@ public final class VoteGuard {
          * @throws IOException if it must not do so yet
          */
         void asks(UUID groupId) throws IOException;
+
+        /** Whether the replica, which misses a leader, still leaves the election to others. */
+        default boolean holdsBack(UUID groupId) {
+            return false;
+        }
     }
 
     /** What stands behind the guard. */
@@ -115,6 +120,10 @@ public final class VoteGuard {
         UUID group = group(request.getServerRequest());
         if (!replicas.mayVote(group)) {
             throw new IOException("the replica of " + group + " here has no vote");
+        }
+        // A hand-over has no pre-vote: there the leader has chosen.
+        if (request.getPreVote() && replicas.holdsBack(group)) {
+            throw new IOException("another replica should lead " + group);
         }
         replicas.asks(group);
         if (!request.getPreVote()) {
