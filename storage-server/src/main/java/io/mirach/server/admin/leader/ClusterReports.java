@@ -11,7 +11,6 @@ import io.mirach.admin.PgView;
 import io.mirach.admin.VolumeView;
 import io.mirach.model.Attachment;
 import io.mirach.model.Audience;
-import io.mirach.model.Block;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Export;
 import io.mirach.model.Gateway;
@@ -20,9 +19,7 @@ import io.mirach.model.NbdUri;
 import io.mirach.model.Origin;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
-import io.mirach.model.Proof;
 import io.mirach.model.Proofs;
-import io.mirach.model.Replica;
 import io.mirach.model.ReplicaSet;
 import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotSchedule;
@@ -58,8 +55,6 @@ public final class ClusterReports {
 
     // So many entries behind its leader, a replica is shown as lagging.
     public static final long LAGGING_ENTRIES = 1_000;
-    // A follower answers several times a second; a pause of the whole machine is no silence.
-    private static final long SILENT_MS = 10_000;
     // A leader plans every second, and one that is being elected does not.
     private static final long SCHEDULE_LATE_MS = 60_000;
 
@@ -214,12 +209,13 @@ public final class ClusterReports {
                 set.holders().stream()
                         .map(
                                 replica ->
-                                        member(
-                                                replica,
-                                                raftGroupId,
-                                                leader,
-                                                !set.replicas().contains(replica),
-                                                proofs))
+                                        new MemberViews(seen)
+                                                .of(
+                                                        replica,
+                                                        raftGroupId,
+                                                        leader,
+                                                        !set.replicas().contains(replica),
+                                                        proofs))
                         .toList();
         boolean whole =
                 members.stream()
@@ -258,78 +254,6 @@ public final class ClusterReports {
                                                 move.reason())),
                 scrub,
                 recovery);
-    }
-
-    private PgView.Member member(
-            Replica replica,
-            UUID raftGroupId,
-            Optional<ReplicaStatus> leader,
-            boolean incoming,
-            Proofs proofs) {
-        Optional<NodeHeartbeat.ReplicaReport> report = seen.report(replica, raftGroupId);
-        Optional<ReplicaStatus> own = report.map(NodeHeartbeat.ReplicaReport::status);
-        Optional<ReplicaStatus.Follower> asFollower =
-                leader.stream()
-                        .flatMap(l -> l.followers().stream())
-                        .filter(f -> f.peer().equals(replica.dataDir()))
-                        .findFirst();
-        boolean leads =
-                own.isPresent()
-                        && leader.isPresent()
-                        && own.get().role() == ReplicaStatus.Role.LEADER
-                        && own.get().term() == leader.get().term();
-        String role = own.map(ReplicaStatus::role).map(Enum::name).orElse(UNREACHABLE);
-        if (!leads && role.equals(ReplicaStatus.Role.LEADER.name())) {
-            // It has not yet heard of the newer term.
-            role = ReplicaStatus.Role.FOLLOWER.name();
-        }
-        if (!leads && asFollower.filter(f -> f.lastContactMs() > SILENT_MS).isPresent()) {
-            // Its node may be heard all the same, by another address.
-            role = UNREACHABLE;
-        }
-        return new PgView.Member(
-                replica.node(),
-                replica.dataDir(),
-                role,
-                own.map(status -> status.applied().index()).orElse(-1L),
-                leads ? 0 : asFollower.map(f -> lag(leader.get(), f)).orElse(-1L),
-                asFollower.map(ReplicaStatus.Follower::needsBackfill).orElse(false),
-                seen.backfill(replica, raftGroupId).map(ClusterReports::backfill),
-                report.flatMap(NodeHeartbeat.ReplicaReport::lostBecause),
-                incoming,
-                report.map(NodeHeartbeat.ReplicaReport::damage)
-                        .map(ClusterReports::damage)
-                        .orElse(PgView.Damage.NONE),
-                proofs.certification(replica.dataDir()).flatMap(ClusterReports::unproven));
-    }
-
-    private static Optional<PgView.Unproven> unproven(Proof proof) {
-        return Optional.of(proof.cursor())
-                .filter(at -> !proof.complete())
-                .map(
-                        at ->
-                                new PgView.Unproven(
-                                        at.doneBlocks() * Block.BYTES,
-                                        at.totalBlocks() * Block.BYTES));
-    }
-
-    private static PgView.Damage damage(NodeHeartbeat.Damage seen) {
-        return new PgView.Damage(seen.blocks(), seen.repaired(), seen.beyondRepair());
-    }
-
-    private static PgView.Backfill backfill(NodeHeartbeat.Backfill seen) {
-        long left = (seen.totalBlocks() - seen.doneBlocks()) * Block.BYTES;
-        return new PgView.Backfill(
-                seen.round(),
-                seen.doneBlocks() * Block.BYTES,
-                seen.totalBlocks() * Block.BYTES,
-                seen.bytesPerSecond(),
-                seen.bytesPerSecond() == 0 ? -1 : left / seen.bytesPerSecond(),
-                seen.problem());
-    }
-
-    private static long lag(ReplicaStatus leader, ReplicaStatus.Follower follower) {
-        return Math.max(0, leader.commitIndex() - follower.matchIndex());
     }
 
     // ---- volumes, gateways ----
