@@ -152,6 +152,18 @@ public final class ClusterNode {
         }
     }
 
+    /** From its next start on, a copy of a few MiB takes seconds and several rounds. */
+    public void slowDownCopies(boolean slow) {
+        String usual = "limits: {";
+        String slowed = usual + "backfill-rate: 3MiB, ";
+        try {
+            String text = Files.readString(config).replace(slowed, usual);
+            Files.writeString(config, slow ? text.replace(usual, slowed) : text);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
     /** As root on its machine; only if it has a state-dir. */
     AdminClient adminSocket() {
         return AdminClient.ofSocket(stateDir().resolve("admin.sock"));

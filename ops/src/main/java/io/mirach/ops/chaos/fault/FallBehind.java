@@ -36,17 +36,21 @@ final class FallBehind implements Fault {
 
     @Override
     public String strike(Scene scene) throws InterruptedException {
-        long bytes = 0;
-        StoppedNode victim = StoppedNode.some(scene);
-        try (victim) {
-            scene.cluster().awaitLeader(victim.groupNumber());
-            while (!isBehind(scene.cluster(), victim)) {
-                scene.needed(RegistersWorkload.class)
-                        .fill(new PlacementGroupId(victim.groupNumber()), STEP_BYTES);
-                bytes += STEP_BYTES;
-            }
+        try (StoppedNode victim = StoppedNode.some(scene)) {
+            return "left %s behind by %d MiB".formatted(victim, leaveBehind(scene, victim) >> 20);
         }
-        return "left %s behind by %d MiB".formatted(victim, bytes >> 20);
+    }
+
+    /** Returns how many bytes that took. */
+    static long leaveBehind(Scene scene, StoppedNode victim) throws InterruptedException {
+        long bytes = 0;
+        scene.cluster().awaitLeader(victim.groupNumber());
+        while (!isBehind(scene.cluster(), victim)) {
+            scene.needed(RegistersWorkload.class)
+                    .fill(new PlacementGroupId(victim.groupNumber()), STEP_BYTES);
+            bytes += STEP_BYTES;
+        }
+        return bytes;
     }
 
     private static boolean isBehind(Cluster cluster, StoppedNode victim)

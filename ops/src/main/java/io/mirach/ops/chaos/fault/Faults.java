@@ -43,6 +43,7 @@ public final class Faults {
                 new FlipLog(),
                 new FlipStore(),
                 new FallBehind(),
+                new KillCatchUp(),
                 new Wipe(),
                 FullDisk.ofOne(),
                 FullDisk.ofAll(),

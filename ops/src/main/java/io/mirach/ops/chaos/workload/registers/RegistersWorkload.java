@@ -36,6 +36,8 @@ public final class RegistersWorkload implements Workload {
     private static final int DIRECT_EXTENT = 1;
     private static final int COLD_EXTENT = 2;
     private static final int BLOCKS_PER_EXTENT = EXTENT_BYTES / Block.BYTES;
+    // The registers lie in the first extent of their slots; the others take ballast.
+    private static final int EXTENTS_PER_SLOT = 20;
     private static final int SESSION_WRITERS = 4;
     private static final int SESSION_READERS = 2;
     private static final int DIRECT_WRITERS = 6;
@@ -67,7 +69,8 @@ public final class RegistersWorkload implements Workload {
 
     @Override
     public void start() throws InterruptedException {
-        cluster.createVolume(VOLUME, (long) Slot.COUNT * EXTENT_BYTES, EXTENT_BYTES);
+        cluster.createVolume(
+                VOLUME, (long) EXTENTS_PER_SLOT * Slot.COUNT * EXTENT_BYTES, EXTENT_BYTES);
         Holder first = holders.begin();
         chooseBlocks(first.volume());
         renewColdBlocks();
@@ -120,7 +123,7 @@ public final class RegistersWorkload implements Workload {
 
     /** The placement group in which a block lies. */
     public int groupOf(long block) {
-        return groups.get((int) (block / BLOCKS_PER_EXTENT));
+        return groups.get((int) (block / BLOCKS_PER_EXTENT % Slot.COUNT));
     }
 
     /** Writes the cold blocks anew. */
@@ -183,6 +186,18 @@ public final class RegistersWorkload implements Workload {
                     calls.add(session().writeBallast(block, writeBytes));
                 }
                 done += EXTENT_BYTES;
+            }
+            Awaiting.all(calls, "ballast to be written");
+        }
+    }
+
+    /** Writes ballast to many different blocks of a placement group: its state grows. */
+    public void spread(PlacementGroupId group) throws InterruptedException {
+        for (int row = 1; row < EXTENTS_PER_SLOT; row++) {
+            List<CompletableFuture<Void>> calls = new ArrayList<>();
+            for (int slot : otherExtents.get(group)) {
+                calls.add(
+                        session().writeBallast(firstBlock(row * Slot.COUNT + slot), EXTENT_BYTES));
             }
             Awaiting.all(calls, "ballast to be written");
         }
