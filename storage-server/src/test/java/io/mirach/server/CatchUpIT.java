@@ -94,6 +94,7 @@ class CatchUpIT {
         for (int bytes = HOT_BYTES; bytes < VOLUME_BYTES / 100; bytes += Block.BYTES) {
             write(random.nextInt(VOLUME_BYTES / Block.BYTES) * Block.BYTES, Block.BYTES);
         }
+        overwrite(56 * MIB);
         outrunTheLogs();
         cluster.start(2);
         awaitWhole();
@@ -110,6 +111,7 @@ class CatchUpIT {
     private void loseTheLeaderAmidACopy() throws Exception {
         cluster.stop(2);
         writeAll();
+        outrunTheLogs();
         cluster.start(2);
         StatusView.Copying copying =
                 await().atMost(SOON)
@@ -133,11 +135,15 @@ class CatchUpIT {
     }
 
     private void outrunTheLogs() throws Exception {
-        do {
-            for (int bytes = 0; bytes < 56 * MIB; bytes += HOT_BYTES) {
-                write(0, HOT_BYTES);
-            }
-        } while (group().members().stream().noneMatch(PgView.Member::needsBackfill));
+        while (group().members().stream().noneMatch(PgView.Member::needsBackfill)) {
+            overwrite(8 * MIB);
+        }
+    }
+
+    private void overwrite(int bytes) throws Exception {
+        for (int done = 0; done < bytes; done += HOT_BYTES) {
+            write(0, HOT_BYTES);
+        }
     }
 
     private void writeAll() throws Exception {

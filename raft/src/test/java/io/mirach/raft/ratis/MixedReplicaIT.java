@@ -15,6 +15,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -98,6 +100,29 @@ class MixedReplicaIT {
         copyFrom(whole);
         assertThat(mixed.replica(group).getRaftLog().getStartIndex()).isZero();
         requireThatItGoesOn("acknowledged");
+    }
+
+    @Test
+    void entriesThatWereNeverCommittedGoWithTheOldState() throws Exception {
+        cluster.converged(group);
+        cluster.close();
+        mixed.start();
+        RaftLog log = mixed.replica(group).getRaftLog();
+        LogEntryProto.Builder stale = log.get(logEnd() - 1).toBuilder();
+        for (int i = 0; i < 50; i++) {
+            log.appendEntry(stale.setIndex(logEnd()).build()).join();
+        }
+        mixed.machine(group).markMixed();
+        mixed.stop();
+        whole.start();
+        third.start();
+        write("instead");
+        mixed.start();
+
+        copyFrom(cluster.leader(group));
+        LogPosition copy = mixed.machine(group).logBase();
+        assertThat(mixed.replica(group).getRaftLog().getTermIndex(copy.index())).isNull();
+        requireThatItGoesOn("instead");
     }
 
     /** The mark counts from this start on. */
