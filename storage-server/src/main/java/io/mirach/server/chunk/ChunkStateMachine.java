@@ -256,7 +256,7 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
 
     /** Asks the leader for the next round of a copy in place. Changes nothing. */
     public byte[] copyRequest() {
-        return store.inPlace().progress().request();
+        return store.inPlace().request();
     }
 
     /** Opens a round for another replica, see {@link CopySource}; for any thread. */

@@ -9,6 +9,7 @@ import io.mirach.server.store.copy.CopySource;
 import io.mirach.server.store.copy.CopyTarget;
 import io.mirach.server.store.copy.ExtentKey;
 import io.mirach.server.store.copy.ExtentWalk;
+import io.mirach.server.store.copy.LastChange;
 import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.format.ChunkKeys;
 import io.mirach.server.store.format.ExtentRecord;
@@ -59,6 +60,18 @@ public final class InPlaceCopy implements CopyTarget {
         this.journal = journal;
         this.record =
                 family.call("get", (db, handle) -> CopyRecord.read(db, handle, family.newest()));
+    }
+
+    /** Asks a source for the next round. Only the first one checks the history. */
+    public byte[] request() {
+        store.drain();
+        Optional<LastChange> last =
+                isMixed()
+                        ? Optional.empty()
+                        : family.call(
+                                "journal",
+                                (db, handle) -> LastChange.read(db, handle, family.newest()));
+        return progress().request(last);
     }
 
     /** See {@link CopySource}. */

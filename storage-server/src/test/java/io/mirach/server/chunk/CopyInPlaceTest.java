@@ -56,6 +56,7 @@ class CopyInPlaceTest {
     @Test
     void aScatteredHundredthCostsLessThanTwoHundredths() throws IOException {
         leader.journalBytes.set(ChangeJournal.MAX_BYTES);
+        away.journalBytes.set(ChangeJournal.MAX_BYTES);
         int extents = 100;
         fill(extents, 1);
         // The replica's last entry is drained together with those that it misses.
@@ -109,12 +110,7 @@ class CopyInPlaceTest {
         write(far * Block.BYTES, EXTENT_BYTES, 1);
         away.follow(leader);
         writeBlock(far, 2);
-        try (ChunkBatch batch = leader.machine.store().begin()) {
-            for (long block = 0; block < far; block += Commands.BLOCKS_PER_EXTENT) {
-                batch.deleteBlock(Commands.HEAD, block);
-            }
-            batch.commit(new LogPosition(9, 99));
-        }
+        noteBlocksUpTo(far);
 
         assertThat(catchUp()).isLessThan(2 * Block.BYTES);
     }
@@ -160,6 +156,90 @@ class CopyInPlaceTest {
         writeBlock(Commands.BLOCKS_PER_EXTENT, 2);
 
         assertThat(catchUp()).isLessThan(2 * Block.BYTES);
+    }
+
+    @Test
+    void aLayerThatGoesBetweenTwoListsLeavesNoRecordWithoutItsBlocks() {
+        leader.journalBytes.set(ChangeJournal.MAX_BYTES);
+        fill(20, 1);
+        away.follow(leader);
+        writeBlock(0, 2);
+        try (Replica behind = new Replica(dir.resolve("behind"), StoreConfigs.unflushed())) {
+            behind.follow(leader);
+            try (CopyRound round = new CopyRound(leader, away, false, Block.BYTES, Runnable::run)) {
+                round.step(1);
+                leader.apply(Commands.drop(Commands.VOLUME));
+                round.finish();
+            }
+
+            CopyRound.untilInstalled(behind, away);
+
+            var head =
+                    new ReadTarget(
+                            Commands.VOLUME, Optional.of(Commands.EPOCH), Commands.HEAD, false);
+            var read = new DataRead(head, 1, 1, ByteBufAllocator.DEFAULT).untilSteady(away.machine);
+            int bytes = read.data().readableBytes();
+            read.data().release();
+            assertThat(bytes).as("bytes of a block that was written").isEqualTo(Block.BYTES);
+            assertThat(LayerRun.digest(away)).isEqualTo(LayerRun.digest(behind));
+        }
+    }
+
+    @Test
+    void theJournalFindsAReplicaOfAnotherHistory() {
+        leader.journalBytes.set(ChangeJournal.MAX_BYTES);
+        away.journalBytes.set(ChangeJournal.MAX_BYTES);
+        fill(2, 1);
+        applyOnlyAway(0);
+        writeBlock(1, 2);
+        writeBlock(2, 2);
+        round(PAGE_BYTES).close();
+        away.restart();
+
+        catchUp();
+    }
+
+    @Test
+    void withoutAJournalTheRecordsFindAnotherHistory() {
+        fill(2, 1);
+        applyOnlyAway(0);
+        writeBlock(Commands.BLOCKS_PER_EXTENT, 2);
+
+        catchUp();
+    }
+
+    /** The others forget this write, as when one of them comes back from a backup. */
+    private void applyOnlyAway(long block) {
+        away.follow(leader);
+        LogPosition last = away.machine.appliedPosition();
+        ByteBuf write =
+                Commands.write(block * Block.BYTES, ++sequence, Commands.filled(Block.BYTES, 9));
+        away.machine.apply(new LogPosition(last.term(), last.index() + 1), List.of(write));
+        write.release();
+    }
+
+    @Test
+    void aJournalThatCannotBeReadCountsAsShort() throws IOException {
+        leader.journalBytes.set(ChangeJournal.MAX_BYTES);
+        writeBlock(0, 1);
+        writeBlock(1, 1);
+        away.follow(leader);
+        writeBlock(0, 2);
+        noteBlocksUpTo(40_000L * Commands.BLOCKS_PER_EXTENT);
+        leader.closeStores();
+        StoreTampering.damageTables(leader.dir, Replica.GROUP, 60_000);
+        leader.openStores();
+
+        assertThat(bytesToCopy()).isEqualTo(2 * Block.BYTES);
+    }
+
+    @Test
+    void aSegmentThatCannotBeWrittenEndsTheStore() throws IOException {
+        writeBlock(0, 1);
+        Files.createFile(away.dir.resolve("segments").resolve("pg-" + Replica.GROUP));
+
+        assertThatThrownBy(this::catchUp).hasMessageContaining("cannot create");
+        assertThatThrownBy(away.machine::checkpoint).hasMessageContaining("refused");
     }
 
     @Test
@@ -258,6 +338,16 @@ class CopyInPlaceTest {
                 .isEqualTo(position.index());
         away.follow(leader);
         assertThat(LayerRun.digest(away)).isEqualTo(LayerRun.digest(leader));
+    }
+
+    /** Fills the journal with one block of each extent. */
+    private void noteBlocksUpTo(long far) {
+        try (ChunkBatch batch = leader.machine.store().begin()) {
+            for (long block = 5; block < far; block += Commands.BLOCKS_PER_EXTENT) {
+                batch.deleteBlock(Commands.HEAD, block);
+            }
+            batch.commit(new LogPosition(9, 99));
+        }
     }
 
     private void openVolume() {

@@ -6,9 +6,11 @@ import io.mirach.server.store.segment.CopiedSegment;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.Executor;
 
 /**
@@ -37,6 +39,7 @@ final class ArrivingBlocks implements AutoCloseable {
     private final int segmentBytes;
     private final Executor syncs;
     private final Queue<Batch> syncing = new ArrayDeque<>();
+    private final Set<Long> emptiedLayers = new HashSet<>();
     private Batch filling = new Batch();
     private long stored;
 
@@ -75,6 +78,12 @@ final class ArrivingBlocks implements AutoCloseable {
         }
     }
 
+    /** Its pieces that are on their way are dropped: their records name values that go now. */
+    void emptyLayer(long layer) {
+        emptiedLayers.add(layer);
+        target.emptyLayer(layer);
+    }
+
     void storeAll() {
         endBatch();
         while (!syncing.isEmpty()) {
@@ -98,6 +107,7 @@ final class ArrivingBlocks implements AutoCloseable {
     private void storeOldest() {
         Batch batch = syncing.element();
         batch.segment.ifPresent(CopiedSegment::awaitSync);
+        batch.pieces.removeIf(piece -> emptiedLayers.contains(piece.key().layer()));
         target.store(batch.pieces, target.progress().at(batch.cursor));
         syncing.remove().segment.ifPresent(CopiedSegment::close);
         if (++stored % SEGMENTS_PER_FLUSH == 0) {

@@ -1,5 +1,6 @@
 package io.mirach.server.store.copy;
 
+import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.format.ChunkKeys;
 import io.mirach.server.store.format.RecordFormat;
 import io.mirach.server.store.format.Varint;
@@ -18,6 +19,8 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 import org.rocksdb.WriteBatch;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Which blocks each entry wrote or deleted. A record's key is the number of bytes before it, so
@@ -35,6 +38,7 @@ public final class ChangeJournal {
     /** Beyond this size the oldest part is deleted. */
     public static final long MAX_BYTES = 256L << 20;
 
+    private static final Logger LOG = LoggerFactory.getLogger(ChangeJournal.class);
     private static final int FORMAT = 1;
     // Stays below the size of a blob: one live record would keep a whole blob file of garbage.
     private static final int RECORD_BYTES = 960;
@@ -42,7 +46,7 @@ public final class ChangeJournal {
 
     /** Takes ranges of blocks, in no order. */
     interface Visitor {
-        void changed(long layer, long firstBlock, long endBlock);
+        void changed(long index, long layer, long firstBlock, long endBlock);
     }
 
     private static final class Range {
@@ -168,27 +172,65 @@ public final class ChangeJournal {
     /**
      * Visits what changed after an entry. For any thread.
      *
-     * @return false if the journal does not reach back so far
+     * @return false if the journal does not reach back so far, or cannot be read
      */
     static boolean read(
             RocksDB db, ColumnFamilyHandle handle, ReadOptions options, long since, Visitor visitor)
             throws RocksDBException {
-        return backwards(
+        return unlessDamaged(
                 db,
                 handle,
                 options,
                 records -> {
                     for (; records.isValid(); records.prev()) {
-                        ByteBuf record = Unpooled.wrappedBuffer(records.value());
-                        long after =
-                                RecordFormat.decode(
-                                        "journal", record, FORMAT, in -> visit(in, since, visitor));
-                        if (after <= since) {
+                        if (visit(records, since, visitor) <= since) {
                             return true;
                         }
                     }
                     return false;
                 });
+    }
+
+    /** Visits the ranges of the newest record, in order. For any thread. */
+    static void readNewest(
+            RocksDB db, ColumnFamilyHandle handle, ReadOptions options, Visitor visitor)
+            throws RocksDBException {
+        unlessDamaged(
+                db,
+                handle,
+                options,
+                records -> {
+                    if (records.isValid()) {
+                        visit(records, -1, visitor);
+                    }
+                    return true;
+                });
+    }
+
+    /** No scrub reads the journal, so its damage would stop copies for good. */
+    private static boolean unlessDamaged(
+            RocksDB db,
+            ColumnFamilyHandle handle,
+            ReadOptions options,
+            Function<RocksIterator, Boolean> fromNewest)
+            throws RocksDBException {
+        try {
+            return backwards(db, handle, options, fromNewest);
+        } catch (RocksDBException e) {
+            if (!StoreException.isUnreadable(e)) {
+                throw e;
+            }
+            LOG.warn("A change journal cannot be read: {}", e.getMessage());
+            return false;
+        }
+    }
+
+    private static long visit(RocksIterator record, long since, Visitor visitor) {
+        return RecordFormat.decode(
+                "journal",
+                Unpooled.wrappedBuffer(record.value()),
+                FORMAT,
+                in -> visit(in, since, visitor));
     }
 
     private static long visit(ByteBuf in, long since, Visitor visitor) {
@@ -199,7 +241,7 @@ public final class ChangeJournal {
             long first = Varint.read(in);
             long end = first + Varint.read(in);
             if (index > since) {
-                visitor.changed(layer, first, end);
+                visitor.changed(index, layer, first, end);
             }
         }
         return after;

@@ -31,7 +31,14 @@ final class ChangedBlocks {
 
     ChangedBlocks read(RocksDB db, ColumnFamilyHandle handle, ReadOptions options)
             throws RocksDBException {
-        reaches = since >= 0 && ChangeJournal.read(db, handle, options, since, this::add);
+        reaches =
+                since >= 0
+                        && ChangeJournal.read(
+                                db,
+                                handle,
+                                options,
+                                since,
+                                (index, layer, first, end) -> add(layer, first, end));
         if (!reaches) {
             changed.clear();
             end = ExtentKey.END;

@@ -34,13 +34,9 @@ final class CopyMessages {
 
     private CopyMessages() {}
 
-    /** Where the receiver stands. */
+    /** Where the receiver stands. In its request, a {@link LastChange} may follow. */
     record Start(long since, ExtentKey cursor) {
-        byte[] encode() {
-            return bytes(this::encode);
-        }
-
-        private void encode(ByteBuf out) {
+        void encode(ByteBuf out) {
             cursor.encode(out.writeLong(since));
         }
 

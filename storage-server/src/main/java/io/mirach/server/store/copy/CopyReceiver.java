@@ -94,7 +94,8 @@ public final class CopyReceiver implements AutoCloseable {
         this.extentsFrom = Optional.of(progress.cursor());
         this.tablesAfter =
                 isLast() ? Optional.of(ChunkKeys.first(ChunkKeys.VOLUME)) : Optional.empty();
-        target.store(List.of(), progress.from(position().index()));
+        target.store(
+                List.of(), progress.withSince(opening.start().since()).from(position().index()));
     }
 
     /** See {@link CopySource#position}. */
@@ -199,6 +200,8 @@ public final class CopyReceiver implements AutoCloseable {
             close();
             if (e instanceof StoreException failure && failure.isUnreadable()) {
                 unreadable.accept(failure);
+            } else if (e instanceof StoreException failure && failure.isFileFault()) {
+                family.writeFailed(failure);
             }
             throw e;
         }
@@ -226,7 +229,8 @@ public final class CopyReceiver implements AutoCloseable {
                 (key, each) ->
                         DifferingExtent.of(
                                         each,
-                                        own.getOrDefault(key, ExtentRecord.empty(each.size())))
+                                        own.getOrDefault(key, ExtentRecord.empty(each.size())),
+                                        opening.start().since())
                                 .ifPresent(differing::add));
     }
 
@@ -241,7 +245,7 @@ public final class CopyReceiver implements AutoCloseable {
             ExtentKey key = walk.key();
             int size = sizes.getOrDefault(key.layer(), 0);
             if (size == 0) {
-                target.emptyLayer(key.layer());
+                arriving.emptyLayer(key.layer());
                 walk.skipLayer();
             } else if (listed.contains(key)) {
                 kept.put(key, walk.take(size));

@@ -7,6 +7,7 @@ import io.mirach.server.store.format.RecordFormat;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import java.util.Optional;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
@@ -48,13 +49,21 @@ public record CopyRecord(
         return new CopyRecord(true, since, noted, next, base);
     }
 
+    CopyRecord withSince(long index) {
+        return new CopyRecord(mixed, index, noted, cursor, base);
+    }
+
     CopyRecord ended() {
         return new CopyRecord(true, noted, noted, ExtentKey.FIRST, base);
     }
 
     /** Asks a source for the next round. */
-    public byte[] request() {
-        return new CopyMessages.Start(since, cursor).encode();
+    public byte[] request(Optional<LastChange> last) {
+        return CopyMessages.bytes(
+                out -> {
+                    new CopyMessages.Start(since, cursor).encode(out);
+                    last.ifPresent(change -> change.encode(out));
+                });
     }
 
     public byte[] encode() {

@@ -26,12 +26,15 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Gives one round of a copy in place. Each page is read from the live state; only the last round
  * holds a snapshot. Thread-safe; blocks on the disk.
  */
 public final class CopySource implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(CopySource.class);
     // Each takes about 250 bytes with 4 MiB extents.
     private static final int CHANGED_EXTENTS_KEPT = 16 << 10;
 
@@ -51,7 +54,7 @@ public final class CopySource implements AutoCloseable {
      */
     public CopySource(
             ColumnFamily family, KeptSegments segments, byte[] request, long lastRoundBytes) {
-        Start start = Start.decode(CopyMessages.verified(request));
+        ByteBuf in = CopyMessages.verified(request);
         this.family = family;
         this.segments = segments;
         this.opened = family.hold(segments::highest);
@@ -60,6 +63,7 @@ public final class CopySource implements AutoCloseable {
                     reading(
                             opened,
                             (db, handle, options) -> {
+                                Start start = start(db, handle, options, in);
                                 long bytes = countBlocks(db, handle, options, start) * Block.BYTES;
                                 boolean isLast =
                                         bytes < lastRoundBytes
@@ -74,6 +78,24 @@ public final class CopySource implements AutoCloseable {
         if (!isLast()) {
             family.release(opened);
         }
+    }
+
+    /** A receiver of another history gets all blocks. */
+    private Start start(RocksDB db, ColumnFamilyHandle handle, ReadOptions options, ByteBuf request)
+            throws RocksDBException {
+        Start asked = Start.decode(request);
+        if (request.isReadable()) {
+            LastChange last = LastChange.decode(request);
+            if (last.index() <= position(db, handle, options).index()
+                    && last.isDeniedBy(db, handle, options)) {
+                LOG.warn(
+                        "A replica of {} has applied another entry {}, and is copied whole",
+                        family.name(),
+                        last.index());
+                return new Start(-1, asked.cursor());
+            }
+        }
+        return asked;
     }
 
     private long countBlocks(

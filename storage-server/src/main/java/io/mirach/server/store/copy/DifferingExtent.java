@@ -18,15 +18,15 @@ final class DifferingExtent {
     private long sourceIndex;
     private int piecesOnTheWay;
 
-    private DifferingExtent(Listed listed, ExtentRecord own) {
+    private DifferingExtent(Listed listed, ExtentRecord own, long since) {
         this.listed = listed;
         this.own = own;
         this.ownIndex = own.lastChangedIndex();
         this.sourceIndex = listed.record().lastChangedIndex();
         this.wanted = listed.record().present().toBitSet();
-        // Otherwise an earlier leader gave values that this one does not have yet, and any may be
-        // one.
-        if (ownIndex <= sourceIndex) {
+        // A newer record has values that this leader does not have yet. One that lacks a change
+        // which it cannot have missed is of another history. Any value may differ then.
+        if (ownIndex == sourceIndex || Math.max(ownIndex, since) < sourceIndex) {
             wanted.andNot(own.present().toBitSet());
             wanted.or(listed.changed());
         }
@@ -38,8 +38,8 @@ final class DifferingExtent {
     }
 
     /** Empty if there is nothing to do. */
-    static Optional<DifferingExtent> of(Listed listed, ExtentRecord own) {
-        return Optional.of(new DifferingExtent(listed, own))
+    static Optional<DifferingExtent> of(Listed listed, ExtentRecord own, long since) {
+        return Optional.of(new DifferingExtent(listed, own, since))
                 .filter(
                         extent ->
                                 !extent.isAllAsked()

@@ -1,5 +1,7 @@
 package io.mirach.server.store.failure;
 
+import java.io.IOException;
+import java.nio.channels.ClosedChannelException;
 import java.util.regex.Pattern;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
@@ -13,6 +15,8 @@ public final class StoreException extends RuntimeException {
     // EMFILE, ENFILE and ENOMEM. RocksDB passes on the C library's words, and not the number.
     private static final Pattern SHORTAGE =
             Pattern.compile("Too many open files|Cannot allocate memory");
+    private static final Pattern FULL =
+            Pattern.compile("No space left on device|Disk quota exceeded");
 
     private final boolean unreadable;
 
@@ -73,6 +77,14 @@ public final class StoreException extends RuntimeException {
     /** The same of this failure. */
     public boolean isShortage() {
         return isShortage(getMessage());
+    }
+
+    /** Whether the disk refused a file beside RocksDB, though nothing was lacking. */
+    public boolean isFileFault() {
+        return getCause() instanceof IOException
+                && !(getCause() instanceof ClosedChannelException)
+                && !isShortage()
+                && !FULL.matcher(getMessage()).find();
     }
 
     public static boolean isNoSpace(RocksDBException e) {

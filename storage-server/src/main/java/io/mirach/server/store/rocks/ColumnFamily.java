@@ -187,6 +187,16 @@ public final class ColumnFamily implements AutoCloseable {
         }
     }
 
+    /** Ends the data dir for a file beside RocksDB. Throws if closed: its files may be gone. */
+    public void writeFailed(StoreException why) {
+        enter();
+        try {
+            failures.fail(why);
+        } finally {
+            leave();
+        }
+    }
+
     /** Keeps the handle open until {@link #leave}, by the same thread. */
     public void enter() {
         lock.readLock().lock();
