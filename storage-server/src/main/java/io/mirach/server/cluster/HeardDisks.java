@@ -92,7 +92,7 @@ final class HeardDisks {
                         new ClusterSight.Room(
                                 dir.usedBytes(),
                                 dir.availableBytes(),
-                                dir.capacityBytes(),
+                                dir.capacityBytes() - dir.reservedBytes().orElse(0),
                                 dir.room() == Room.AMPLE,
                                 dir.room() == Room.LOW,
                                 heartbeat.node().name() + " " + fileSystem));

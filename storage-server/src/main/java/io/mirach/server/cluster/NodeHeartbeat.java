@@ -150,6 +150,8 @@ public record NodeHeartbeat(
      * @param room whether that is enough
      * @param syncMs how long an fsync of a Raft log takes of late, or for how long an entry has
      *     been applied, if that is longer; 0 if there was none, or it is less
+     * @param reservedBytes of its file system, neither used nor available; empty from releases
+     *     below level 4
      */
     public record DirUsage(
             UUID dataDir,
@@ -159,12 +161,35 @@ public record NodeHeartbeat(
             OptionalLong logBytes,
             long availableBytes,
             Room room,
-            long syncMs) {
+            long syncMs,
+            OptionalLong reservedBytes) {
         public DirUsage {
             Objects.requireNonNull(dataDir, "dataDir");
             Objects.requireNonNull(path, "path");
             logBytes = Objects.requireNonNullElse(logBytes, OptionalLong.empty());
             Objects.requireNonNull(room, "room");
+        }
+
+        /** As a release below level 4 tells it. */
+        public DirUsage(
+                UUID dataDir,
+                String path,
+                long capacityBytes,
+                long usedBytes,
+                OptionalLong logBytes,
+                long availableBytes,
+                Room room,
+                long syncMs) {
+            this(
+                    dataDir,
+                    path,
+                    capacityBytes,
+                    usedBytes,
+                    logBytes,
+                    availableBytes,
+                    room,
+                    syncMs,
+                    OptionalLong.empty());
         }
     }
 

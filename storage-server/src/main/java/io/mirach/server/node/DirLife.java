@@ -130,7 +130,8 @@ final class DirLife {
                                         OptionalLong.of(last.logBytes()),
                                         last.availableBytes(),
                                         dir.room(),
-                                        dir.host().syncTime().toMillis()));
+                                        dir.host().syncTime().toMillis(),
+                                        OptionalLong.of(last.reservedBytes())));
     }
 
     /** Stops serving now, and closes in the background: without writing, if it has failed. */

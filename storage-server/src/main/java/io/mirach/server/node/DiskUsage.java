@@ -13,7 +13,12 @@ final class DiskUsage {
     private static final int LOOKS_PER_FOLDER_SIZE = 5;
 
     /** See {@link io.mirach.server.cluster.NodeHeartbeat.DirUsage}. */
-    record Space(long capacityBytes, long usedBytes, long logBytes, long availableBytes) {}
+    record Space(
+            long capacityBytes,
+            long usedBytes,
+            long logBytes,
+            long availableBytes,
+            long reservedBytes) {}
 
     private final NodeDir dir;
     private long looks;
@@ -32,7 +37,9 @@ final class DiskUsage {
             logBytes = bytesIn(dir.raftPath());
         }
         FileStore store = Files.getFileStore(dir.path());
-        return new Space(store.getTotalSpace(), usedBytes, logBytes, store.getUsableSpace());
+        long availableBytes = store.getUsableSpace();
+        long reservedBytes = Math.max(0, store.getUnallocatedSpace() - availableBytes);
+        return new Space(store.getTotalSpace(), usedBytes, logBytes, availableBytes, reservedBytes);
     }
 
     /** Segments of logs in which blocks lie have a second name in the store, and count there. */

@@ -65,6 +65,8 @@ public record ClusterSight(
      *
      * @param usedBytes taken by Mirach's own files
      * @param availableBytes free on its file system
+     * @param capacityBytes of its file system without reserved blocks, which {@code df} leaves out
+     *     of its percentage too
      * @param ample whether that is enough for more
      * @param low whether it is so little that writes are refused
      * @param fileSystem equal for data dirs that share their space

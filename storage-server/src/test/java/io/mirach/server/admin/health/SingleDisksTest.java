@@ -3,6 +3,7 @@ package io.mirach.server.admin.health;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
@@ -12,6 +13,7 @@ import io.mirach.model.ReplicaSet;
 import io.mirach.model.StorageNode;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
+import io.mirach.protocol.JsonBody;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.Members;
 import io.mirach.raft.ReplicaStatus;
@@ -34,6 +36,7 @@ import io.mirach.server.placement.GroupStep;
 import io.mirach.server.placement.PlacementDriver;
 import io.mirach.server.store.space.Room;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -55,6 +58,8 @@ import org.junit.jupiter.api.Test;
 class SingleDisksTest {
     private static final long REPLACE_AFTER_MS = 60_000;
     private static final long CAPACITY = 1000;
+    // On top of that. Counted as used, it would make every disk 90 % full.
+    private static final long RESERVED = 9000;
     private static final UUID FIRST = dir(3, 0);
 
     private long nowNanos;
@@ -134,12 +139,13 @@ class SingleDisksTest {
                         new NodeHeartbeat.DirUsage(
                                 dir.id(),
                                 path,
-                                CAPACITY,
+                                CAPACITY + RESERVED,
                                 bytes,
                                 OptionalLong.empty(),
                                 CAPACITY - bytes,
                                 Room.AMPLE,
-                                0));
+                                0,
+                                OptionalLong.of(RESERVED)));
                 report(dir.id(), image().metaGroupId(), image().metaReplicas(), replicas);
                 image().placementGroups()
                         .values()
@@ -309,6 +315,15 @@ class SingleDisksTest {
         end(first, false);
         used.put(dir(3, 1), 500L);
         assertThat(targets()).containsExactly(dir(3, 2), dir(3, 1), dir(3, 3));
+    }
+
+    @Test
+    void anOlderNodeTellsNoReservedBlocks() {
+        beat(image().nodes().get("node-3"));
+        ObjectNode told = Json.mapper().valueToTree(seen.of("node-3").orElseThrow().dirs().get(0));
+        assertThat(told.remove("reservedBytes").asLong()).isEqualTo(RESERVED);
+        ByteBuf body = JsonBody.encode(told, ByteBufAllocator.DEFAULT);
+        assertThat(JsonBody.decode(body, NodeHeartbeat.DirUsage.class).reservedBytes()).isEmpty();
     }
 
     @Test
