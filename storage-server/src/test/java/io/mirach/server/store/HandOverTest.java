@@ -2,6 +2,7 @@ package io.mirach.server.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.mirach.model.Epoch;
 import io.mirach.model.LayerId;
@@ -12,6 +13,7 @@ import io.mirach.server.store.format.AdmissionRecord;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
@@ -154,6 +156,40 @@ class HandOverTest {
         stores.cancelJobs();
         reopen();
         assertThat(positionOf(FROM)).isEqualTo(POSITION);
+    }
+
+    @Test
+    void aStoreThatClosesLateSparesTheDiskThatHasTakenItsPath() throws Exception {
+        Path mount = dir.resolve("mount");
+        Path other = dir.resolve("other");
+        stores.close();
+        stores = ChunkStores.open(other, memory);
+        write(TO, 1, POSITION);
+        stores.close();
+        // So that its files have other numbers.
+        ChunkStores.open(mount, memory).close();
+        stores = ChunkStores.open(mount, memory);
+        write(FROM, 1, POSITION);
+
+        stores.abandon(new IOException("it hangs"));
+        Files.move(mount, dir.resolve("unmounted"));
+        Files.move(other, mount);
+        stores.cancelJobs();
+        Thread closing = new Thread(stores::close);
+        closing.start();
+        try {
+            await().atMost(Duration.ofMinutes(1))
+                    .until(
+                            () ->
+                                    !closing.isAlive()
+                                            || closing.getState() == Thread.State.TIMED_WAITING);
+        } finally {
+            Files.move(mount, other);
+            closing.join();
+        }
+
+        stores = ChunkStores.open(other, memory);
+        assertThat(positionOf(TO)).isEqualTo(POSITION);
     }
 
     @Test

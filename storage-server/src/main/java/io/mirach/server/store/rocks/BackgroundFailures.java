@@ -7,7 +7,9 @@ import io.mirach.server.store.space.FreeSpace;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Executors;
@@ -37,6 +39,7 @@ public final class BackgroundFailures implements AutoCloseable {
 
     private final RocksDB db;
     private final Path dir;
+    private final Object dirKey;
     private final FreeSpace freeSpace;
     private final InfoLog infoLog;
     private final UnreadableFamilies unreadable;
@@ -45,6 +48,7 @@ public final class BackgroundFailures implements AutoCloseable {
     private volatile Optional<StoreException> fatal = Optional.empty();
     // Under this.
     private long judged;
+    private boolean deletesFiles = true;
     private OptionalLong unexplainedSinceNanos = OptionalLong.empty();
 
     /** Watches a RocksDB that has just been opened in {@code dir}. Close it before RocksDB. */
@@ -57,6 +61,7 @@ public final class BackgroundFailures implements AutoCloseable {
             throws IOException {
         this.db = db;
         this.dir = dir;
+        this.dirKey = keyOf(dir);
         this.freeSpace = freeSpace;
         this.infoLog = new InfoLog(dir);
         this.unreadable = unreadable;
@@ -110,7 +115,11 @@ public final class BackgroundFailures implements AutoCloseable {
     }
 
     private synchronized void look() {
-        if (executor.isShutdown() || fatal.isPresent()) {
+        if (executor.isShutdown()) {
+            return;
+        }
+        if (fatal.isPresent()) {
+            spareOtherStore();
             return;
         }
         try {
@@ -171,9 +180,48 @@ public final class BackgroundFailures implements AutoCloseable {
         }
     }
 
-    /** Waits for a look that is under way. */
+    /** After a failed job, RocksDB deletes the files at its path that it does not know. */
+    private void spareOtherStore() {
+        if (deletesFiles && isAnotherStoreAtPath()) {
+            deletesFiles = false;
+            String why = "another disk's store has come to " + dir;
+            LOG.error("{}; next: mount it elsewhere, or restart the node", why);
+            try {
+                db.disableFileDeletions();
+            } catch (RocksDBException e) {
+                LOG.error("RocksDB may delete files in {}", dir, e);
+            }
+            listener.failed("The store failed", new StoreException(why));
+        }
+    }
+
+    private boolean isAnotherStoreAtPath() {
+        try {
+            return !Objects.equals(dirKey, keyOf(dir)) && Files.exists(dir.resolve("CURRENT"));
+        } catch (IOException gone) {
+            return false;
+        }
+    }
+
+    private static Object keyOf(Path dir) throws IOException {
+        return Files.readAttributes(dir, BasicFileAttributes.class).fileKey();
+    }
+
+    /**
+     * Waits for a look that is under way, and as long as another store lies at the path: RocksDB's
+     * close would miss its manifest there, and write it over that store's.
+     */
     @Override
     public synchronized void close() {
         executor.shutdown();
+        while (isAnotherStoreAtPath()) {
+            spareOtherStore();
+            try {
+                wait(INTERVAL_MS);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new StoreException("the store of " + dir + " stays open", e);
+            }
+        }
     }
 }
