@@ -62,8 +62,9 @@ final class LeaderPlan {
         // A slow leader is better than one that may hold a wrong block.
         if (to.isEmpty() && group.proofs().unproven(view.leader())) {
             to =
-                    view.witness(view.leader(), group.proofs())
-                            .filter(dir -> !group.proofs().unproven(dir));
+                    view.members().voters().stream()
+                            .filter(dir -> view.isUseful(dir) && !group.proofs().unproven(dir))
+                            .findFirst();
         }
         return to.filter(dir -> !dir.equals(view.leader()))
                 .map(dir -> new GroupStep.MoveLeader(group.group(), view.leader(), dir));

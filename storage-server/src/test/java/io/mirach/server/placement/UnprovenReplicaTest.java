@@ -150,6 +150,15 @@ class UnprovenReplicaTest {
     }
 
     @Test
+    void oneThatWasFoundToDifferHandsOverEvenToASlowReplica() {
+        unproven(1);
+        spoiled = dirs(1);
+        up = dirs(1, 2);
+        slow = dirs(2);
+        assertThat(nextLeader()).contains(dir(2));
+    }
+
+    @Test
     void itIsComparedWithAProvenVoterWhileThereIsOne() {
         unproven(1);
         unproven(3);
