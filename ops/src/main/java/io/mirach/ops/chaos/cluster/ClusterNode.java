@@ -37,6 +37,8 @@ public final class ClusterNode {
             Pattern.compile("/raft/(?:lost|replaced)-([0-9a-f-]{36}-[0-9T.]+Z)");
     // Nodes are young when they are killed, and several share a core: the quick compiler is enough.
     private static final String JAVA_OPTIONS = "-XX:TieredStopAtLevel=1 -Xms%1$dm -Xmx%1$dm";
+    // 4 MiB, so that even these small groups are compared in several pieces.
+    private static final String SMALL_PIECES = " -Dmirach.proof.piece-blocks=1024";
 
     private final int number;
     private final Path log;
@@ -195,7 +197,9 @@ public final class ClusterNode {
         builder.environment()
                 .put(
                         "MIRACH_JAVA_OPTS",
-                        JAVA_OPTIONS.formatted(heapMib()) + equipment.hostNames().javaOptions());
+                        JAVA_OPTIONS.formatted(heapMib())
+                                + SMALL_PIECES
+                                + equipment.hostNames().javaOptions());
         try {
             synchronized (this) {
                 if (destroyed) {
