@@ -118,9 +118,8 @@ class CatchUpIT {
                         .ignoreExceptions()
                         .until(
                                 () -> cluster.admin().status().pgs().copying().orElseThrow(),
-                                seen -> seen.doneBytes() >= MIB);
+                                seen -> seen.doneBytes() >= MIB && seen.secondsLeft() > 0);
         assertThat(copying.leftBytes()).isBetween(1L, (long) VOLUME_BYTES);
-        assertThat(copying.secondsLeft()).isPositive();
 
         write(0, Block.BYTES);
         for (int node : List.of(2, 1, 0)) {

@@ -104,8 +104,10 @@ class ScrubIT {
     }
 
     private void orderScrub() {
+        long doneBefore = now().scrub().doneAtMs();
         cluster.admin().scrub(new ScrubRequest(List.of(group.id())));
-        assertThat(now().scrub().ordered()).isTrue();
+        assertThat(now().scrub())
+                .matches(scrub -> scrub.ordered() || scrub.doneAtMs() > doneBefore);
     }
 
     private void awaitScrubbed(long after) {

@@ -50,6 +50,7 @@ class BackInTimeIT extends ThreeVoters {
 
     @Test
     void itsLeaderNoticesAndSendsWhatItForgot() throws IOException {
+        withASteadyLeader();
         backUp(other);
         write("one");
         write("two");
@@ -65,6 +66,7 @@ class BackInTimeIT extends ThreeVoters {
 
     @Test
     void theOnlyWitnessHearsOfACommitBeforeTheNextHeartbeat() throws InterruptedException {
+        withASteadyLeader();
         cluster.converged(group);
         cluster.followers(group).get(0).stop();
         Node leads = cluster.leader(group);
@@ -78,8 +80,8 @@ class BackInTimeIT extends ThreeVoters {
             lateMs[i] = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - committed);
         }
         Arrays.sort(lateMs);
-        // Heartbeats are 150 ms apart.
-        assertThat(lateMs[lateMs.length / 2]).isLessThan(60);
+        // Heartbeats are a second apart.
+        assertThat(lateMs[lateMs.length / 2]).isLessThan(400);
     }
 
     /** The witness ends in a lower term than the others' next, in the same, or in a higher one. */

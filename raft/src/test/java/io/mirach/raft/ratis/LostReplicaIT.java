@@ -1,6 +1,5 @@
 package io.mirach.raft.ratis;
 
-import static io.mirach.raft.ratis.TestCluster.command;
 import static io.mirach.raft.ratis.TestCluster.get;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -59,7 +58,7 @@ class LostReplicaIT {
 
     private static void write(TestCluster cluster, UUID group, int entries) {
         for (int i = 0; i < entries; i++) {
-            get(cluster.leader(group).log(group).propose(command(TEXT + i)));
+            cluster.write(group, TEXT + i);
         }
     }
 

@@ -1,15 +1,12 @@
 package io.mirach.raft.ratis;
 
 import static io.mirach.raft.ratis.TestCluster.PATIENCE;
-import static io.mirach.raft.ratis.TestCluster.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.mirach.raft.CopyControl;
 import io.mirach.raft.LogPosition;
-import io.mirach.raft.OutcomeUnknownException;
-import io.mirach.raft.RefusedException;
 import io.mirach.raft.ratis.TestCluster.Node;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -190,12 +187,6 @@ class MixedReplicaIT {
 
     /** At least once, whoever leads. */
     private void write(String text) {
-        await().atMost(PATIENCE)
-                .ignoreExceptionsMatching(
-                        e -> e instanceof RefusedException || e instanceof OutcomeUnknownException)
-                .untilAsserted(
-                        () ->
-                                TestCluster.get(
-                                        cluster.leader(group).log(group).propose(command(text))));
+        cluster.write(group, text);
     }
 }

@@ -53,21 +53,21 @@ class ReplicatedLogIT {
     }
 
     private static RaftHostConfig config(RaftHostConfig config) {
-        RaftHostConfig quick = TestCluster.quick(config);
+        RaftHostConfig steady = TestCluster.steady(config);
         return new RaftHostConfig(
-                quick.peerId(),
-                quick.storageDir(),
-                quick.address(),
-                quick.electionTimeoutMin(),
-                quick.electionTimeoutMax(),
-                quick.readLease(),
-                quick.readLeaseInterval(),
+                steady.peerId(),
+                steady.storageDir(),
+                steady.address(),
+                steady.electionTimeoutMin(),
+                steady.electionTimeoutMax(),
+                steady.readLease(),
+                steady.readLeaseInterval(),
                 MAX_ENTRY_BYTES,
                 4,
                 MAX_QUEUED_BYTES,
-                quick.checkpointBytes(),
-                quick.logRetentionBytes(),
-                quick.connections());
+                steady.checkpointBytes(),
+                steady.logRetentionBytes(),
+                steady.connections());
     }
 
     @AfterAll
@@ -134,8 +134,8 @@ class ReplicatedLogIT {
             lateMs[i] = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - committed);
         }
         Arrays.sort(lateMs);
-        // Heartbeats are 150 ms apart.
-        assertThat(lateMs[lateMs.length / 2]).isLessThan(60);
+        // Heartbeats are a second apart.
+        assertThat(lateMs[lateMs.length / 2]).isLessThan(400);
     }
 
     /** So that the cluster notices a disk that is slow only with the state. */

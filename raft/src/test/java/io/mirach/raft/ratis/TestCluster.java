@@ -6,11 +6,13 @@ import static org.awaitility.Awaitility.await;
 import io.mirach.raft.BackfillListener;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.LoopbackPorts;
+import io.mirach.raft.OutcomeUnknownException;
 import io.mirach.raft.Peer;
 import io.mirach.raft.RaftGroupMembers;
 import io.mirach.raft.RaftHost;
 import io.mirach.raft.RaftHostConfig;
 import io.mirach.raft.ReadLease;
+import io.mirach.raft.RefusedException;
 import io.mirach.raft.ReplicaStatus.Role;
 import io.mirach.raft.ReplicatedLog;
 import io.mirach.raft.ratis.LedgerStateMachine.Receipt;
@@ -177,6 +179,11 @@ final class TestCluster implements AutoCloseable {
         return withTimes(config, Duration.ofMillis(300), Duration.ofMillis(300));
     }
 
+    /** A stall of a second costs no leader its place. Heartbeats are a second apart. */
+    static RaftHostConfig steady(RaftHostConfig config) {
+        return withTimes(config, Duration.ofSeconds(2), Duration.ofMillis(300));
+    }
+
     static RaftHostConfig withTimes(
             RaftHostConfig config, Duration electionTimeout, Duration lease) {
         return new RaftHostConfig(
@@ -262,6 +269,15 @@ final class TestCluster implements AutoCloseable {
     List<Node> followers(UUID group) {
         Node leader = leader(group);
         return nodes.stream().filter(node -> node != leader && node.host != null).toList();
+    }
+
+    /** Has a command acknowledged, whoever leads. It may be applied more than once. */
+    void write(UUID group, String text) {
+        await().atMost(PATIENCE)
+                .pollDelay(Duration.ZERO)
+                .ignoreExceptionsMatching(
+                        e -> e instanceof RefusedException || e instanceof OutcomeUnknownException)
+                .untilAsserted(() -> get(leader(group).log(group).propose(command(text))));
     }
 
     /** Waits until all running nodes hold the same commands, and gives them. */

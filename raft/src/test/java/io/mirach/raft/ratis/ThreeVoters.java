@@ -10,6 +10,7 @@ import io.mirach.raft.Members;
 import io.mirach.raft.MembersRefusedException;
 import io.mirach.raft.OutcomeUnknownException;
 import io.mirach.raft.Peer;
+import io.mirach.raft.RaftHostConfig;
 import io.mirach.raft.RefusedException;
 import io.mirach.raft.ratis.TestCluster.Node;
 import java.io.IOException;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -40,11 +42,22 @@ abstract class ThreeVoters {
 
     @BeforeEach
     void threeVoters() {
-        cluster = new TestCluster(directory, 3, TestCluster::quick);
+        form(directory, TestCluster::quick);
+    }
+
+    /** Begins anew, for a test whose leader must stay. */
+    void withASteadyLeader() {
+        cluster.close();
+        form(directory.resolve("steady"), TestCluster::steady);
+    }
+
+    private void form(Path folder, UnaryOperator<RaftHostConfig> times) {
+        cluster = new TestCluster(folder, 3, times);
         group = cluster.createGroup();
         leader = cluster.leader(group);
-        other = cluster.followers(group).get(0);
-        third = cluster.followers(group).get(1);
+        List<Node> others = cluster.nodes.stream().filter(node -> node != leader).toList();
+        other = others.get(0);
+        third = others.get(1);
         write("before");
     }
 

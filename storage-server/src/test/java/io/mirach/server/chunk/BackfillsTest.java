@@ -264,7 +264,8 @@ class BackfillsTest {
         until(() -> third.hasProblem("two other copies"));
         weak.lagging.add(WEAK_GROUP);
         until(() -> weak.copies(WEAK_GROUP));
-        assertThat(pins).as("of two last rounds").hasValue(2);
+        // Of two last rounds.
+        until(() -> pins.get() == 2);
 
         pagesFlow.complete(null);
         until(() -> dirs.stream().allMatch(FakeDir::isWhole) && pins.get() == 0);

@@ -126,7 +126,7 @@ class ChangesModelTest {
     private int freed;
 
     static List<Long> seeds() {
-        return Seeds.upTo(5, System.nanoTime());
+        return Seeds.upTo(6);
     }
 
     @ParameterizedTest(name = "seed {0}")

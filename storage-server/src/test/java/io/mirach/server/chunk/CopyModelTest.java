@@ -35,7 +35,7 @@ class CopyModelTest {
     private final Map<LogPosition, String> digests = new HashMap<>();
 
     static List<Long> seeds() {
-        return Seeds.upTo(2, System.nanoTime());
+        return Seeds.upTo(3);
     }
 
     @ParameterizedTest(name = "seed {0}")

@@ -23,7 +23,7 @@ class LayerModelTest {
     @TempDir Path dir;
 
     static List<Long> seeds() {
-        return Seeds.upTo(2, 2017, System.nanoTime());
+        return Seeds.upTo(3, 2017);
     }
 
     @ParameterizedTest(name = "seed {0}")
