@@ -72,6 +72,8 @@ class RecoveryAdminTest {
 
     @Test
     void aMixedReplicaComesLastAndWithAWarning() {
+        heard(1, -1, true);
+        assertThat(view().survivor()).as("a new replica has no tables").isEmpty();
         heard(1, 900, true);
         assertThat(view().survivor()).contains("node-1");
         assertThat(view().replicas())
