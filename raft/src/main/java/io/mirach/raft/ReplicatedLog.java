@@ -82,6 +82,11 @@ public interface ReplicatedLog<R> {
     /** The newest position that the state machine is done with. Never blocks. */
     LogPosition applied();
 
+    /** The newest entry that this replica has, committed or not. Not for an event loop. */
+    default LogPosition lastEntry() {
+        return applied();
+    }
+
     /** Whether this replica leads, as far as it knows. Never blocks. */
     boolean leads();
 

@@ -8,6 +8,10 @@ package io.mirach.raft;
 public final class StateDamagedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
+    public StateDamagedException(String detail) {
+        super(detail);
+    }
+
     public StateDamagedException(String detail, Throwable cause) {
         super(detail, cause);
     }

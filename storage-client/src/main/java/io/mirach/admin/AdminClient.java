@@ -201,6 +201,22 @@ public final class AdminClient {
         calls.call(AdminCall.delete(Routes.recovery(pg)));
     }
 
+    /** What recovering the meta group would mean; fails as that would. At an admin socket. */
+    public ClusterRecoveryView clusterRecovery() {
+        return calls.one(AdminCall.get(Routes.CLUSTER_RECOVERY), ClusterRecoveryView.class);
+    }
+
+    /** Recovers the meta group with possible loss. At an admin socket; its node starts again. */
+    public ClusterRecoveryView recoverCluster(ClusterRecoverRequest request) {
+        return calls.one(
+                AdminCall.post(Routes.CLUSTER_RECOVERY, request), ClusterRecoveryView.class);
+    }
+
+    /** Ends the report of that recovery, and deletes the replicas that the map does not name. */
+    public void endClusterRecovery() {
+        calls.call(AdminCall.delete(Routes.CLUSTER_RECOVERY));
+    }
+
     /** Orders scrubs; {@link PgView#scrub} says what came of them. */
     public void scrub(ScrubRequest request) {
         calls.call(AdminCall.post(Routes.PGS_SCRUB, request));

@@ -28,6 +28,12 @@ public final class Routes {
     public static final String CLUSTER_UPGRADE = "/v1/cluster/upgrade";
 
     /**
+     * At an admin socket: GET {@link ClusterRecoveryView}; POST {@link ClusterRecoverRequest} ->
+     * the same. DELETE -> 204: all is checked.
+     */
+    public static final String CLUSTER_RECOVERY = "/v1/cluster/recovery";
+
+    /**
      * POST FoundRequest -> FoundingView. This and the following are in {@link
      * io.mirach.admin.access}.
      */

@@ -75,7 +75,13 @@ public enum Opcode {
     /** Begin a round of a copy in place; BACKFILL_READ and BACKFILL_CLOSE follow. */
     BACKFILL_ROUND(81, Permission.REPLICATE),
     /** How much a group that the receiver leads needs a replica that is brought up. */
-    BACKFILL_NEED(82, Permission.REPLICATE);
+    BACKFILL_NEED(82, Permission.REPLICATE),
+    /** Which meta group the receiver follows. */
+    META_FOLLOWED(90, Permission.REPLICATE),
+    /** What the receiver has of the meta group, for its recovery. */
+    META_REMAINS(91, Permission.REPLICATE),
+    /** The volumes and snapshots of a placement group that the receiver leads. */
+    LIST_VOLUMES(92, Permission.REPLICATE);
 
     private final int number;
     private final Permission permission;

@@ -51,7 +51,8 @@ class WireNumbersTest {
                                 + " BACKFILL_CLOSE=58 CHANGE_MEMBERS=59 CREATE_LEARNER=60 DIGEST=61 COPY_BLOCK=62"
                                 + " SUCCEED_REPLICA=63 INSPECT=64 MAY_USE=65 PEEK=66 LEASES_GIVEN_UP=67"
                                 + " READ_CLOCK=68"
-                                + " DISCARD_OUTVOTED=72 BACKFILL_ROUND=81 BACKFILL_NEED=82");
+                                + " DISCARD_OUTVOTED=72 BACKFILL_ROUND=81 BACKFILL_NEED=82"
+                                + " META_FOLLOWED=90 META_REMAINS=91 LIST_VOLUMES=92");
     }
 
     @Test

@@ -26,6 +26,11 @@ public final class StorageServer implements AutoCloseable {
         return new StorageServer(NodeProcess.start(config, failureListener));
     }
 
+    /** Whether the cluster has gone on with another map. Then close this, and start it again. */
+    public boolean hasOutvotedMap() {
+        return process.hasOutvotedMap();
+    }
+
     /** Stops serving, makes everything durable, and lets the data dirs go. Blocks; idempotent. */
     @Override
     public void close() {

@@ -178,6 +178,15 @@ public final class InProcessCluster implements AutoCloseable {
         servers[index] = null;
     }
 
+    /**
+     * Waits until a node wants to start again, and does that, as {@code mirach node start} would.
+     */
+    public void restartForAnotherMap(int index) throws IOException {
+        await().atMost(SOON).until(servers[index]::hasOutvotedMap);
+        stop(index);
+        start(index);
+    }
+
     public List<String> httpAddresses() {
         return configs.stream().map(c -> c.httpAddress().toString()).toList();
     }

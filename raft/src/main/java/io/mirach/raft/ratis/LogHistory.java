@@ -53,6 +53,15 @@ final class LogHistory {
         }
     }
 
+    /** After a backfill the state is further than the log. */
+    LogPosition last() {
+        LogPosition state = applied.get();
+        TermIndex last = view.log().getLastEntryTermIndex();
+        return last == null || last.getIndex() < state.index()
+                ? state
+                : new LogPosition(last.getTerm(), last.getIndex());
+    }
+
     synchronized History read() {
         LogPosition state = applied.get();
         long committed =

@@ -163,6 +163,11 @@ final class RatisGroup<R>
     }
 
     @Override
+    public LogPosition lastEntry() {
+        return history.last();
+    }
+
+    @Override
     public Optional<UUID> leader() {
         return view.leader();
     }

@@ -35,7 +35,8 @@ import picocli.CommandLine.Option;
         subcommands = {
             ClusterCommands.Init.class,
             ClusterCommands.Show.class,
-            ClusterUpgradeCommand.class
+            ClusterUpgradeCommand.class,
+            ClusterRecoverCommand.class
         })
 public final class ClusterCommands {
     @Command(

@@ -8,6 +8,7 @@ import io.mirach.admin.RecoverRequest;
 import io.mirach.admin.RecoveryView;
 import io.mirach.admin.Routes;
 import io.mirach.cli.ChangeCommand;
+import io.mirach.cli.Progress;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
@@ -41,12 +42,13 @@ import picocli.CommandLine.Parameters;
             "  mirach pg recover pg3 --accept-data-loss",
             "  mirach pg recover pg3 --accept-data-loss --from node-2 --yes",
             "  mirach pg recover pg3 --empty --accept-data-loss",
+            "  mirach pg recover all --accept-data-loss",
             "  mirach pg recover pg3 --discard-old"
         })
 final class PgRecoverCommand extends ChangeCommand {
     private static final Duration TAKE_OVER_TIMEOUT = Duration.ofMinutes(10);
 
-    @Parameters(paramLabel = "PG", description = "E.g. pg3.")
+    @Parameters(paramLabel = "PG", description = "E.g. pg3, or all: every group that needs it.")
     String group;
 
     @Option(
@@ -78,14 +80,18 @@ final class PgRecoverCommand extends ChangeCommand {
     boolean discardOld;
 
     private int number() {
-        // The meta group cannot be recovered, but it can have an outvoted replica.
+        // The meta group has its own recovery, but it can have an outvoted replica.
         return discardOld && List.of("pg0", "meta").contains(group)
                 ? 0
                 : PgVerifyCommand.number(group);
     }
 
     private String name() {
-        return "pg" + number();
+        return isForAll() ? group : "pg" + number();
+    }
+
+    private boolean isForAll() {
+        return group.equals("all");
     }
 
     @Override
@@ -103,8 +109,14 @@ final class PgRecoverCommand extends ChangeCommand {
                                     + " one")
                     .withRemedy("mirach pg recover " + name() + " --discard-old");
         }
+        if (isForAll() && api.curl) {
+            throw new MirachException(
+                            ErrorCode.INVALID_ARGUMENT,
+                            "--curl needs one placement group: each has its own call")
+                    .withRemedy("mirach pg ls");
+        }
         if (discardOld) {
-            return List.of(AdminCall.delete(Routes.recovery(number())));
+            return isForAll() ? List.of() : List.of(AdminCall.delete(Routes.recovery(number())));
         }
         if (!acceptDataLoss && !dryRun) {
             throw new MirachException(
@@ -119,7 +131,9 @@ final class PgRecoverCommand extends ChangeCommand {
                                     + (empty ? " --empty" : "")
                                     + " --accept-data-loss");
         }
-        return List.of(AdminCall.post(Routes.recovery(number()), request()));
+        return isForAll()
+                ? List.of()
+                : List.of(AdminCall.post(Routes.recovery(number()), request()));
     }
 
     private RecoverRequest request() {
@@ -134,7 +148,14 @@ final class PgRecoverCommand extends ChangeCommand {
     @Override
     protected String check(AdminClient client) {
         if (discardOld) {
-            return "delete " + old(found(client));
+            return "delete "
+                    + toDiscard(client).stream()
+                            .map(PgRecoverCommand::old)
+                            .reduce((some, next) -> some + "\n  and " + next)
+                            .orElse("nothing");
+        }
+        if (isForAll()) {
+            return LostGroups.find(client, request()).plan(empty);
         }
         RecoveryView view =
                 empty ? client.emptyRecovery(number()) : client.recovery(number(), from);
@@ -177,14 +198,19 @@ final class PgRecoverCommand extends ChangeCommand {
     @Override
     protected void change(AdminClient client, PrintWriter out) throws InterruptedException {
         if (discardOld) {
-            PgView before = found(client);
-            client.discardReplaced(number());
-            out.println(
-                    before.recovery().isEmpty()
-                            ? old(before) + " is deleted"
-                            : "what "
-                                    + name()
-                                    + " was before its recovery is deleted once the group is whole");
+            for (PgView before : toDiscard(client)) {
+                client.discardReplaced(before.id());
+                out.println(
+                        before.recovery().isEmpty()
+                                ? old(before) + " is deleted"
+                                : "what pg"
+                                        + before.id()
+                                        + " was before its recovery is deleted once the group is whole");
+            }
+            return;
+        }
+        if (isForAll()) {
+            recoverAll(client, out);
             return;
         }
         String what = check(client);
@@ -221,6 +247,47 @@ final class PgRecoverCommand extends ChangeCommand {
                         + " other replicas");
     }
 
+    private void recoverAll(AdminClient client, PrintWriter out) throws InterruptedException {
+        LostGroups lost = LostGroups.find(client, request());
+        if (!yes && !lost.recoverable().isEmpty()) {
+            confirm(
+                    "This will " + lost.plan(empty) + "\nWhat only the lost replicas had is lost.",
+                    name());
+        }
+        Progress progress = progress();
+        for (RecoveryView view : lost.recoverable()) {
+            progress.tell("recovering pg" + view.pg());
+            client.recover(view.pg(), request());
+        }
+        List<String> unserved =
+                progress.watch(
+                        () -> lost.unserved(client),
+                        List::isEmpty,
+                        left -> "waiting for " + left.size() + " of them to serve",
+                        TAKE_OVER_TIMEOUT);
+        if (!unserved.isEmpty()) {
+            throw timedOut(String.join(", ", unserved) + " did not serve", TAKE_OVER_TIMEOUT);
+        }
+        out.println(
+                "recovered "
+                        + lost.recoverable().size()
+                        + " of the placement groups; see 'mirach status'");
+        out.flush();
+        lost.requireNoneRefused();
+    }
+
+    private List<PgView> toDiscard(AdminClient client) {
+        return isForAll()
+                ? client.placementGroups().stream()
+                        .filter(
+                                pg ->
+                                        pg.recovery()
+                                                .filter(recovery -> !recovery.discards())
+                                                .isPresent())
+                        .toList()
+                : List.of(found(client));
+    }
+
     private PgView found(AdminClient client) {
         return client.placementGroups().stream()
                 .filter(pg -> pg.id() == number())
@@ -233,10 +300,10 @@ final class PgRecoverCommand extends ChangeCommand {
                                         .withRemedy("mirach pg ls"));
     }
 
-    private String old(PgView pg) {
+    private static String old(PgView pg) {
         return pg.recovery().isEmpty()
-                ? "the outvoted log of " + name()
-                : "what " + name() + " was before its recovery" + leftOn(pg);
+                ? "the outvoted log of pg" + pg.id()
+                : "what pg" + pg.id() + " was before its recovery" + leftOn(pg);
     }
 
     private static String leftOn(PgView pg) {

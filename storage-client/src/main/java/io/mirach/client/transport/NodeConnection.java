@@ -9,7 +9,6 @@ import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.Hello;
-import io.mirach.tls.Token;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -83,7 +82,7 @@ final class NodeConnection {
 
     private final NodeAddress address;
     private final TransportConfig config;
-    private final String self;
+    private final Supplier<Hello> greeting;
     private final Supplier<Optional<UUID>> clusterId;
     private final EventLoop loop;
     private final RoundTripProbe probe;
@@ -108,13 +107,13 @@ final class NodeConnection {
     NodeConnection(
             NodeAddress address,
             TransportConfig config,
-            String self,
+            Supplier<Hello> greeting,
             Supplier<Optional<UUID>> clusterId,
             EventLoop loop,
             RoundTripProbe probe) {
         this.address = address;
         this.config = config;
-        this.self = self;
+        this.greeting = greeting;
         this.clusterId = clusterId;
         this.loop = loop;
         this.probe = probe;
@@ -187,12 +186,7 @@ final class NodeConnection {
             opened.close();
             return;
         }
-        Hello hello =
-                new Hello(
-                        Frame.PROTOCOL_VERSION,
-                        clusterId.get(),
-                        self,
-                        config.credentials().token().map(Token::text));
+        Hello hello = greeting.get();
         Frame.writeRequest(
                 opened,
                 opened.alloc(),

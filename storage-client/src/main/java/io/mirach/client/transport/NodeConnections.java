@@ -3,9 +3,12 @@ package io.mirach.client.transport;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.StorageNode;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.Frame;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
+import io.mirach.protocol.cluster.Hello;
 import io.mirach.tls.Credentials;
+import io.mirach.tls.Token;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.EventLoop;
 import java.net.UnknownHostException;
@@ -36,7 +39,7 @@ public final class NodeConnections implements AutoCloseable {
 
     private final EventLoops loops;
     private final TransportConfig config;
-    private final String self;
+    private final Supplier<Hello> greeting;
     private final Supplier<Optional<UUID>> clusterId;
     private final Map<Route, Entry> byRoute = new ConcurrentHashMap<>();
     private final Map<String, Route> sharedRoutes = new ConcurrentHashMap<>();
@@ -53,9 +56,26 @@ public final class NodeConnections implements AutoCloseable {
             TransportConfig config,
             String self,
             Supplier<Optional<UUID>> clusterId) {
+        this(loops, config, self, clusterId, Optional.empty());
+    }
+
+    /** Of a node; see {@link Hello#metaGeneration}. */
+    public NodeConnections(
+            EventLoops loops,
+            TransportConfig config,
+            String self,
+            Supplier<Optional<UUID>> clusterId,
+            Optional<Long> metaGeneration) {
         this.loops = loops;
         this.config = config;
-        this.self = self;
+        this.greeting =
+                () ->
+                        new Hello(
+                                Frame.PROTOCOL_VERSION,
+                                clusterId.get(),
+                                self,
+                                config.credentials().token().map(Token::text),
+                                metaGeneration);
         this.clusterId = clusterId;
     }
 
@@ -142,7 +162,7 @@ public final class NodeConnections implements AutoCloseable {
                 new NodeConnection(
                         address,
                         config,
-                        self,
+                        greeting,
                         clusterId,
                         loop,
                         new RoundTripProbe(() -> roundTrips));

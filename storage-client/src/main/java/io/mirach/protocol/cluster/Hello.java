@@ -11,12 +11,19 @@ import java.util.UUID;
  * @param clusterId empty when the sender does not know it yet
  * @param from the sender, for logs
  * @param token of a user; machines are known by their keys
+ * @param metaGeneration of a node whose meta group was recovered: which one it follows
  */
 public record Hello(
         int protocolVersion,
         Optional<UUID> clusterId,
         String from,
-        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> token) {
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> token,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Long> metaGeneration) {
+    public Hello(
+            int protocolVersion, Optional<UUID> clusterId, String from, Optional<String> token) {
+        this(protocolVersion, clusterId, from, token, Optional.empty());
+    }
+
     public Hello(int protocolVersion, Optional<UUID> clusterId, String from) {
         this(protocolVersion, clusterId, from, Optional.empty());
     }

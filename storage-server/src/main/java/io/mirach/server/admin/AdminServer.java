@@ -45,7 +45,8 @@ public final class AdminServer implements AutoCloseable {
     private static final int IDLE_MS = 30_000;
 
     /** A node's place in a cluster, once it has one. */
-    public record Membership(ClusterAdmin admin, LeaderForwarding forwarding) {}
+    public record Membership(
+            ClusterAdmin admin, LeaderForwarding forwarding, ClusterRecovery recovery) {}
 
     /**
      * @param socket of a node that has a state-dir

@@ -141,6 +141,11 @@ final class ApiRoutes {
                 request -> onLeader(request, answering(view)));
     }
 
+    /** The same, answered by this node. */
+    void destroyHere(String path, Permission permission, Handler handler) {
+        add(new Route(HandlerType.POST, path, permission, List.of(), true), handler);
+    }
+
     void delete(String path, Permission permission, Order order, Parameter... takes) {
         here(
                 HandlerType.DELETE,
@@ -195,7 +200,7 @@ final class ApiRoutes {
         };
     }
 
-    private AdminServer.Membership member() {
+    AdminServer.Membership member() {
         return membership.get().orElseThrow(ApiRoutes::takesNoPart);
     }
 

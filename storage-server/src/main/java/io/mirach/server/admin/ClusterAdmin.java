@@ -11,6 +11,7 @@ import io.mirach.server.admin.access.GrantAdmin;
 import io.mirach.server.admin.access.ProjectAdmin;
 import io.mirach.server.admin.gateway.AccessAdmin;
 import io.mirach.server.admin.gateway.GatewayAdmin;
+import io.mirach.server.admin.health.RecoveredCluster;
 import io.mirach.server.admin.health.SecurityReport;
 import io.mirach.server.admin.health.StatusAdmin;
 import io.mirach.server.admin.leader.MetaLeader;
@@ -157,6 +158,10 @@ public final class ClusterAdmin {
 
     public RecoveryAdmin recoveryAdmin() {
         return new RecoveryAdmin(leader, parts.observations(), parts.clock(), UUID::randomUUID);
+    }
+
+    void endRecovery() throws InterruptedException {
+        new RecoveredCluster(leader, parts.observations()).discard(parts.clock().millis());
     }
 
     VolumeAdmin volumeAdmin() {

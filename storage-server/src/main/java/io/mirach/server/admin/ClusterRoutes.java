@@ -5,7 +5,9 @@ import static io.mirach.server.admin.http.HttpMessages.digest;
 import static io.mirach.server.admin.http.HttpMessages.nodeName;
 import static io.mirach.server.admin.http.HttpMessages.pg;
 
+import io.javalin.http.HandlerType;
 import io.mirach.admin.AddNodeRequest;
+import io.mirach.admin.ClusterRecoverRequest;
 import io.mirach.admin.GatewayView;
 import io.mirach.admin.NodeDutyRequest;
 import io.mirach.admin.NodeSummary;
@@ -13,6 +15,8 @@ import io.mirach.admin.RecoverRequest;
 import io.mirach.admin.Routes;
 import io.mirach.admin.ScrubRequest;
 import io.mirach.model.trust.Permission;
+import io.mirach.server.admin.http.ApiCallers;
+import io.mirach.server.admin.http.HttpMessages;
 import io.mirach.server.admin.http.Paging;
 import io.mirach.server.admin.http.Parameter;
 import io.mirach.server.admin.http.Query;
@@ -52,8 +56,32 @@ final class ClusterRoutes {
                 Routes.CLUSTER_UPGRADE,
                 Permission.ADMINISTER,
                 (admin, request) -> admin.statusAdmin().raiseLevel());
+        recovery(routes);
         nodes(routes);
         placementGroups(routes);
+    }
+
+    private static void recovery(ApiRoutes routes) {
+        routes.here(
+                HandlerType.GET,
+                Routes.CLUSTER_RECOVERY,
+                Permission.AT_THE_NODE,
+                request -> HttpMessages.answer(request, routes.member().recovery().look()));
+        routes.destroyHere(
+                Routes.CLUSTER_RECOVERY,
+                Permission.AT_THE_NODE,
+                request -> {
+                    body(request, ClusterRecoverRequest.class);
+                    HttpMessages.answer(
+                            request,
+                            routes.member()
+                                    .recovery()
+                                    .recover(ApiCallers.of(request), ApiCallers.action(request)));
+                });
+        routes.delete(
+                Routes.CLUSTER_RECOVERY,
+                Permission.ADMINISTER,
+                (admin, request) -> admin.endRecovery());
     }
 
     private static void nodes(ApiRoutes routes) {

@@ -146,6 +146,9 @@ public final class ChunkService implements AutoCloseable {
                         answer(body, ReadRequestCodec::decode, request -> read(request, true))
                                 .thenApply(blocks -> ReadReplyCodec.encode(blocks, allocator)));
         handlers.put(
+                Opcode.LIST_VOLUMES,
+                RequestHandler.ofJson(HeldVolumes.Query.class, (caller, query) -> volumes(query)));
+        handlers.put(
                 Opcode.GROUP_ORDER,
                 (caller, body) ->
                         empty(
@@ -314,6 +317,15 @@ public final class ChunkService implements AutoCloseable {
             logged.thenRun(() -> group.sealed(seal.newHead()));
         }
         return logged;
+    }
+
+    private CompletableFuture<HeldVolumes> volumes(HeldVolumes.Query query) {
+        ServedGroup group = groups.get(query.group());
+        return group == null
+                ? noSuchGroup(query.group())
+                : group.readable(true)
+                        .thenApplyAsync(
+                                leads -> HeldVolumes.of(group.machine().tables(), query.after()));
     }
 
     /** Reads blocks; the caller owns the reply's data. */

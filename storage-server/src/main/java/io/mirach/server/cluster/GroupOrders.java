@@ -2,9 +2,11 @@ package io.mirach.server.cluster;
 
 import io.mirach.client.routing.ClusterRouting;
 import io.mirach.client.routing.RoutedRequest;
+import io.mirach.model.PlacementGroupId;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.GroupOrder;
+import io.mirach.server.chunk.HeldVolumes;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.time.Duration;
@@ -22,20 +24,28 @@ public final class GroupOrders {
 
     /** Completes once the order is applied at the leader. It may be logged more than once. */
     public CompletableFuture<Void> log(GroupOrder order) {
+        return call(order.placementGroup(), Opcode.GROUP_ORDER, order).thenAccept(ByteBuf::release);
+    }
+
+    /** What a group holds, with all that it has acknowledged. */
+    public CompletableFuture<HeldVolumes> volumes(HeldVolumes.Query query) {
+        return call(query.group(), Opcode.LIST_VOLUMES, query)
+                .thenApply(body -> JsonBody.decode(body, HeldVolumes.class));
+    }
+
+    private CompletableFuture<ByteBuf> call(PlacementGroupId group, Opcode opcode, Object message) {
         RoutedRequest request =
                 new RoutedRequest() {
                     @Override
                     public Opcode opcode() {
-                        return Opcode.GROUP_ORDER;
+                        return opcode;
                     }
 
                     @Override
                     public ByteBuf encode() {
-                        return JsonBody.encode(order, ByteBufAllocator.DEFAULT);
+                        return JsonBody.encode(message, ByteBufAllocator.DEFAULT);
                     }
                 };
-        return routing.placementGroup(order.placementGroup())
-                .call(request, TIMEOUT)
-                .thenAccept(ByteBuf::release);
+        return routing.placementGroup(group).call(request, TIMEOUT);
     }
 }

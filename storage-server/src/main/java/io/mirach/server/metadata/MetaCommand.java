@@ -97,6 +97,9 @@ import io.mirach.model.ClusterImage;
             name = "delete-snapshot-deferred"),
     @JsonSubTypes.Type(value = CreateOnce.class, name = "create-once"),
     @JsonSubTypes.Type(value = AllOf.class, name = "all-of"),
+    @JsonSubTypes.Type(value = RecoveryCommand.AdoptVolume.class, name = "adopt-volume"),
+    @JsonSubTypes.Type(value = RecoveryCommand.StockTaken.class, name = "stock-taken"),
+    @JsonSubTypes.Type(value = RecoveryCommand.RecoveryChecked.class, name = "recovery-checked"),
     @JsonSubTypes.Type(value = TrustCommand.Secure.class, name = "secure"),
     @JsonSubTypes.Type(value = TrustCommand.SetClosed.class, name = "set-closed"),
     @JsonSubTypes.Type(value = TrustCommand.Invite.class, name = "invite"),
@@ -122,6 +125,7 @@ public sealed interface MetaCommand
                 AccessCommand,
                 LevelCommand,
                 TrustCommand,
+                RecoveryCommand,
                 AuditCommand,
                 CheckedOrder,
                 CreateOnce {

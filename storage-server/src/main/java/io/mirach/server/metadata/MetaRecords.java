@@ -47,6 +47,7 @@ import java.util.stream.Stream;
  * level                from the first raise on
  * receipt/KEY          from level 1 on
  * snapshot/VOLUME-ID/ID from level 2 on; below it, they are a part of their volume
+ * recovery  finding/VOLUME-ID  after a recovery of the meta group
  * </pre>
  *
  * Values are JSON. {@link SecurityRecords} has further ones.
@@ -56,6 +57,8 @@ final class MetaRecords {
     private static final String STATE = "state";
     private static final String LEVEL = "level";
     private static final String RECEIPT = "receipt";
+    private static final String RECOVERY = "recovery";
+    private static final String FINDING = "finding";
 
     /** The record under {@code state}. */
     private record Head(
@@ -110,6 +113,15 @@ final class MetaRecords {
         }
         if (!from.receipts().equals(to.receipts())) {
             new Changes(puts, deletes).between(RECEIPT, from.receipts(), to.receipts());
+        }
+        if (!from.recovery().equals(to.recovery())) {
+            MetaRecovery recovery = to.recovery().orElseThrow();
+            puts.put(RECOVERY, json(recovery.with(Map.of())));
+            new Changes(puts, deletes)
+                    .between(
+                            FINDING,
+                            from.recovery().map(MetaRecovery::findings).orElse(Map.of()),
+                            recovery.findings());
         }
         SecurityRecords.between(from, to, new Changes(puts, deletes));
         if (to.image().isPresent()) {
@@ -256,6 +268,7 @@ final class MetaRecords {
         private final Map<String, Project> projects = new HashMap<>();
         private final Map<String, Receipt> receipts = new HashMap<>();
 
+        private final Map<String, String> findings = new HashMap<>();
         private final SecurityRecords security = new SecurityRecords();
 
         void add(String key, byte[] value) {
@@ -264,7 +277,8 @@ final class MetaRecords {
                 return;
             }
             switch (parts[0]) {
-                case STATE, LEVEL -> heads.put(key, value);
+                case STATE, LEVEL, RECOVERY -> heads.put(key, value);
+                case FINDING -> findings.put(parts[1], read(value, String.class));
                 case RECEIPT ->
                         receipts.put(
                                 key.substring(RECEIPT.length() + 1), read(value, Receipt.class));
@@ -347,7 +361,9 @@ final class MetaRecords {
                     level,
                     Collections.unmodifiableMap(receipts),
                     security.security(),
-                    security.audit());
+                    security.audit(),
+                    Optional.ofNullable(heads.get(RECOVERY))
+                            .map(value -> read(value, MetaRecovery.class).with(findings)));
         }
     }
 

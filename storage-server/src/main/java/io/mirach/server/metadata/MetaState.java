@@ -17,6 +17,7 @@ import java.util.Optional;
  * @param level beside the map, never in it: older releases read maps
  * @param receipts by idempotency key; beside the map, too. Not copied: nobody changes it
  * @param security empty while the cluster is open to everybody
+ * @param recovery empty unless the meta group was recovered
  */
 public record MetaState(
         Optional<ClusterImage> image,
@@ -24,7 +25,8 @@ public record MetaState(
         ClusterLevel level,
         Map<String, Receipt> receipts,
         Optional<Security> security,
-        AuditLog audit) {
+        AuditLog audit,
+        Optional<MetaRecovery> recovery) {
     /**
      * Ids are drawn from here and never used again.
      *
@@ -66,15 +68,19 @@ public record MetaState(
             Counters counters,
             ClusterLevel level,
             Map<String, Receipt> receipts) {
-        this(image, counters, level, receipts, Optional.empty(), AuditLog.EMPTY);
+        this(image, counters, level, receipts, Optional.empty(), AuditLog.EMPTY, Optional.empty());
+    }
+
+    MetaState with(MetaRecovery next) {
+        return new MetaState(image, counters, level, receipts, security, audit, Optional.of(next));
     }
 
     MetaState with(Security next) {
-        return new MetaState(image, counters, level, receipts, Optional.of(next), audit);
+        return new MetaState(image, counters, level, receipts, Optional.of(next), audit, recovery);
     }
 
     MetaState with(AuditLog next) {
-        return new MetaState(image, counters, level, receipts, security, next);
+        return new MetaState(image, counters, level, receipts, security, next, recovery);
     }
 
     /** A node or gateway that leaves the map loses its key. */
@@ -83,15 +89,16 @@ public record MetaState(
     }
 
     MetaState with(ClusterImage next, Counters nextCounters) {
-        return new MetaState(Optional.of(next), nextCounters, level, receipts, security, audit);
+        return new MetaState(
+                Optional.of(next), nextCounters, level, receipts, security, audit, recovery);
     }
 
     MetaState with(ClusterLevel next) {
-        return new MetaState(image, counters, next, receipts, security, audit);
+        return new MetaState(image, counters, next, receipts, security, audit, recovery);
     }
 
     MetaState with(Map<String, Receipt> next) {
-        return new MetaState(image, counters, level, next, security, audit);
+        return new MetaState(image, counters, level, next, security, audit, recovery);
     }
 
     MetaState withoutReceipt(Receipt.Kind kind, long id) {

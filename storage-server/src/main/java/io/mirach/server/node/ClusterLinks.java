@@ -6,18 +6,23 @@ import io.mirach.client.transport.EventLoops;
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.client.transport.TransportConfig;
 import io.mirach.model.StorageNode;
+import io.mirach.protocol.Frame;
+import io.mirach.protocol.cluster.Hello;
 import io.mirach.server.cluster.ClusterMap;
 import io.mirach.server.cluster.NodeAddresses;
+import io.mirach.server.metadata.MetaGeneration;
 import java.util.Optional;
 import java.util.UUID;
 
 /**
  * How a node finds and reaches the others. Thread-safe.
  *
+ * @param metaGroupId the one that this node follows until it starts again
  * @param leaseConnections for read leases alone
  */
 record ClusterLinks(
         UUID clusterId,
+        UUID metaGroupId,
         ClusterMap map,
         NodeAddresses addresses,
         NodeConnections connections,
@@ -36,27 +41,49 @@ record ClusterLinks(
             NodeSecurity security) {
         NodeAddresses addresses = new NodeAddresses(map::topology);
         addresses.told(self);
-        NodeConnections connections = connect(clusterId, self, loops, security);
+        UUID metaGroupId = map.topology().metaGroupId();
+        NodeConnections connections = connect(clusterId, metaGroupId, self, loops, security);
         ClusterRouting routing =
                 new ClusterRouting(
                         addresses::image, connections, loops.next(), RoutingConfig.DEFAULT);
         return new ClusterLinks(
                 clusterId,
+                metaGroupId,
                 map,
                 addresses,
                 connections,
-                connect(clusterId, self, loops, security),
+                connect(clusterId, metaGroupId, self, loops, security),
                 routing,
                 security);
     }
 
     private static NodeConnections connect(
-            UUID clusterId, StorageNode self, EventLoops loops, NodeSecurity security) {
+            UUID clusterId,
+            UUID metaGroupId,
+            StorageNode self,
+            EventLoops loops,
+            NodeSecurity security) {
         return new NodeConnections(
                 loops,
                 TransportConfig.DEFAULT.with(security.credentials()),
                 self.name(),
-                () -> Optional.of(clusterId));
+                () -> Optional.of(clusterId),
+                generationOf(metaGroupId));
+    }
+
+    private static Optional<Long> generationOf(UUID metaGroupId) {
+        return Optional.of(MetaGeneration.of(metaGroupId))
+                .filter(number -> number != MetaGeneration.FIRST);
+    }
+
+    /** What this node answers to a greeting. */
+    Hello hello(String self) {
+        return new Hello(
+                Frame.PROTOCOL_VERSION,
+                Optional.of(clusterId),
+                self,
+                Optional.empty(),
+                generationOf(metaGroupId));
     }
 
     /** See {@link NodeConnections#lookUpAhead}. */

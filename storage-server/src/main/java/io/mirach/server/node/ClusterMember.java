@@ -25,6 +25,7 @@ import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaReply;
 import io.mirach.server.metadata.NodeCommand;
 import io.mirach.server.metadata.TrustCommand;
+import io.mirach.server.recovery.GenerationWatch;
 import io.mirach.server.store.StoreMemory;
 import io.mirach.server.telemetry.NodeMetrics;
 import io.mirach.server.telemetry.ReplicaMetrics;
@@ -70,6 +71,7 @@ public final class ClusterMember implements AutoCloseable {
     private final HostedGroups hosted;
     private final NewDirs newDirs;
     private final Heartbeats heartbeats;
+    private final NodeRecovery recovery;
     private final ClusterAdmin admin;
     private final LeaderForwarding forwarding;
 
@@ -96,9 +98,18 @@ public final class ClusterMember implements AutoCloseable {
         opened.push(links::close);
 
         this.replicas = new ReplicaServices(config, identity::level, links, threads, metrics);
+        GenerationWatch watch =
+                new GenerationWatch(
+                        links.metaGroupId(),
+                        links.addresses()::image,
+                        links.connections()::request);
         this.meta =
                 new MetaGroup(
-                        () -> replicas.groups().flatMap(HostedGroups::metaLog), links.routing());
+                        () ->
+                                replicas.groups()
+                                        .filter(any -> watch.isCurrent())
+                                        .flatMap(HostedGroups::metaLog),
+                        links.routing());
         this.metaServices = new MetaServices(config, self, links, meta, threads);
         this.securityServices = new SecurityServices(config, links, meta, threads, loops);
         opened.push(securityServices::close);
@@ -110,6 +121,7 @@ public final class ClusterMember implements AutoCloseable {
         this.newDirs = new NewDirs(config, identity, keeper::hasFailed);
         this.heartbeats =
                 new Heartbeats(identity, hosted, keeper, replicas.backfills(), meta, map::topology);
+        this.recovery = new NodeRecovery(identity, links, hosted, meta, watch, threads.node);
         this.admin = metaServices.admin(heartbeats::lastAnswer);
         this.forwarding =
                 new LeaderForwarding(
@@ -160,6 +172,7 @@ public final class ClusterMember implements AutoCloseable {
     private void startBackgroundWork() {
         heartbeats.start(threads.node);
         securityServices.start(threads.keys);
+        recovery.start(heartbeats::isUnanswered);
         metaServices.reconciler().start();
         new MapFollowing(
                         links.map(),
@@ -187,13 +200,13 @@ public final class ClusterMember implements AutoCloseable {
         handlers.replaceAll(securityServices::guarded);
         handlers.replaceAll(metrics.requests()::measured);
         handlers.putAll(securityServices.handlers());
+        handlers.putAll(recovery.handlers());
         handlers.putAll(replicas.leaseHandlers());
         return NativeServer.start(
                 NativeServerConfig.at(config.nativeAddress()),
                 loops,
                 handlers,
-                config.name(),
-                () -> Optional.of(links.clusterId()),
+                () -> links.hello(config.name()),
                 links.security().authenticator());
     }
 
@@ -279,7 +292,7 @@ public final class ClusterMember implements AutoCloseable {
     }
 
     boolean hasOutvotedMap() {
-        return hosted.hasOutvotedMap();
+        return hosted.hasOutvotedMap() || recovery.isSuperseded();
     }
 
     ClusterView view() {
@@ -287,7 +300,7 @@ public final class ClusterMember implements AutoCloseable {
     }
 
     AdminServer.Membership admin() {
-        return new AdminServer.Membership(admin, forwarding);
+        return new AdminServer.Membership(admin, forwarding, recovery);
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.mirach.server.node;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.admin.NodeInitRequest.MetaMember;
+import io.mirach.server.metadata.MetaGeneration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -76,6 +77,18 @@ record DirIdentity(
     /** That of another data dir of the same node. */
     DirIdentity ofDir(UUID other) {
         return new DirIdentity(format, clusterId, other, node, metaGroupId, metaMembers, needs);
+    }
+
+    /** Of the meta group that it follows. */
+    long generation() {
+        return MetaGeneration.of(metaGroupId);
+    }
+
+    /** No change unless that meta group is newer. */
+    DirIdentity following(UUID metaGroup, List<MetaMember> members) {
+        return MetaGeneration.of(metaGroup) <= generation()
+                ? this
+                : new DirIdentity(format, clusterId, dirId, node, metaGroup, members, needs);
     }
 
     /** Whether both are the same dir of the same cluster, whoever formed the meta group then. */

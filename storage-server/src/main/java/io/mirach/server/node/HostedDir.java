@@ -17,6 +17,7 @@ import io.mirach.server.cluster.NodeHeartbeat;
 import io.mirach.server.maintenance.Backfills;
 import io.mirach.server.maintenance.Digests;
 import io.mirach.server.maintenance.NodeRepairs;
+import io.mirach.server.metadata.MetaGeneration;
 import io.mirach.server.metadata.MetadataStateMachine;
 import io.mirach.server.store.ChunkStores;
 import io.mirach.server.store.MetaStore;
@@ -173,12 +174,18 @@ final class HostedDir implements Backfills.Dir, AutoCloseable {
     private final class Machines implements RaftHost.StateMachines {
         @Override
         public ReplicatedStateMachine<?> open(UUID groupId) {
-            return HostedDir.this.open(groupId);
+            return MetaGeneration.isMeta(groupId, metaGroupId) && !groupId.equals(metaGroupId)
+                    ? MetaSuccession.openOther(stores, groupId, metaGroupId)
+                    : HostedDir.this.open(groupId);
         }
 
         @Override
         public void handOver(UUID from, UUID to) {
-            stores.handOver(from, to);
+            if (MetaGeneration.isMeta(from, metaGroupId)) {
+                MetaSuccession.handOver(path, stores, from, to);
+            } else {
+                stores.handOver(from, to);
+            }
             machines.remove(from);
         }
 
@@ -252,6 +259,10 @@ final class HostedDir implements Backfills.Dir, AutoCloseable {
 
     BoundedLook<List<NodeHeartbeat.ReplicaReport>> reports() {
         return reports;
+    }
+
+    Path path() {
+        return path;
     }
 
     @Override

@@ -26,6 +26,7 @@ import io.mirach.server.maintenance.Repairs;
 import io.mirach.server.metadata.MetaReply;
 import io.mirach.server.store.space.Room;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -328,11 +329,11 @@ public final class HostedGroups {
     /**
      * Deletes a replica; see {@link RaftHost#removeGroup}.
      *
-     * @param id empty for the meta group
+     * @param id empty for the meta group, and for one that the map does not know
      */
     CompletableFuture<Void> remove(
             UUID dataDir, Optional<PlacementGroupId> id, UUID raftGroupId, long configuration) {
-        if (id.isEmpty() != raftGroupId.equals(metaGroupId)) {
+        if (id.isEmpty() ? isPlacementGroup(raftGroupId) : raftGroupId.equals(metaGroupId)) {
             throw new MirachException(
                     ErrorCode.INVALID_ARGUMENT, raftGroupId + " is not the group of that name");
         }
@@ -361,6 +362,11 @@ public final class HostedGroups {
                 ended ->
                         chunks.stopIf(
                                 (dataDir, id, served) -> id.equals(group) && served == ended));
+    }
+
+    private synchronized boolean isPlacementGroup(UUID raftGroupId) {
+        return servedByMap.groups().stream()
+                .anyMatch(group -> group.raftGroupId().equals(raftGroupId));
     }
 
     CompletableFuture<Void> transfer(UUID dataDir, UUID raftGroupId, UUID to) {
@@ -421,7 +427,11 @@ public final class HostedGroups {
                                         "group " + raftGroupId + " is not on " + dataDir));
     }
 
-    private HostedDir dir(UUID dataDir) {
+    Collection<HostedDir> dirs() {
+        return dirs.values();
+    }
+
+    HostedDir dir(UUID dataDir) {
         HostedDir dir = dirs.get(dataDir);
         if (dir == null) {
             throw new MirachException(

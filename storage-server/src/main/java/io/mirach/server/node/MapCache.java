@@ -93,7 +93,10 @@ final class MapCache {
                                 () ->
                                         read(disk.path().resolve(name), clusterId)
                                                 .ifPresent(kept::add)));
-        return kept.stream().max(Comparator.comparingLong(ClusterImage::version));
+        UUID metaGroupId = identity.membership().orElseThrow().metaGroupId();
+        return kept.stream()
+                .filter(image -> image.metaGroupId().equals(metaGroupId))
+                .max(Comparator.comparingLong(ClusterImage::version));
     }
 
     private static void delete(NodeIdentity identity, String name) {

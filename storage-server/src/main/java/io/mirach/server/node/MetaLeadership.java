@@ -9,7 +9,9 @@ import io.mirach.server.cluster.SealTerms;
 import io.mirach.server.maintenance.Certification;
 import io.mirach.server.maintenance.MissedDeletions;
 import io.mirach.server.maintenance.Scrubs;
+import io.mirach.server.metadata.MetaRecovery;
 import io.mirach.server.placement.ClusterSight;
+import io.mirach.server.placement.GroupStep;
 import io.mirach.server.placement.PlacementDriver;
 import io.mirach.server.placement.Step;
 import io.mirach.server.placement.VolumeAgenda;
@@ -95,7 +97,9 @@ final class MetaLeadership implements Outlook {
     /**
      * What is to be done; on the reconciler's thread, at least once per second while this leads.
      */
-    List<Step> plan(ClusterImage image) {
+    List<Step> plan(ClusterImage image, Optional<MetaRecovery> recovery) {
+        boolean keepsAll = recovery.filter(MetaRecovery::awaitsCheck).isPresent();
+        boolean knowsVolumes = recovery.map(MetaRecovery::stockTaken).orElse(true);
         if (plannedTerm != term) {
             plannedTerm = term;
             agenda = newAgenda();
@@ -104,9 +108,16 @@ final class MetaLeadership implements Outlook {
         terms.observe(image);
         AgreedTime time = clock.time();
         long nowMs = time.nowMs();
-        agenda.letExpire(time.expires());
+        agenda.letExpire(time.expires() && !keepsAll);
         boolean again = Math.abs(nowMs - repeatedAtMs) >= AGAIN_MS;
-        List<Step> steps = new ArrayList<>(planGroups(image, nowMs));
+        List<Step> steps = new ArrayList<>(planGroups(image, nowMs, knowsVolumes));
+        if (keepsAll) {
+            steps.removeIf(GroupStep.RemoveReplica.class::isInstance);
+        }
+        if (!knowsVolumes) {
+            // Orders by a map that is behind would delete what it has missed.
+            return steps;
+        }
         steps.addAll(agenda.plan(image, time.toSchedule(), again));
         if (again) {
             repeatedAtMs = nowMs;
@@ -119,7 +130,7 @@ final class MetaLeadership implements Outlook {
         return new VolumeAgenda(migration -> terms.leftMs(migration) == 0);
     }
 
-    private List<Step> planGroups(ClusterImage image, long nowMs) {
+    private List<Step> planGroups(ClusterImage image, long nowMs, boolean knowsVolumes) {
         if (groupsPlannedBy.filter(image::hasTopologyOf).isPresent()
                 && Math.abs(nowMs - groupsPlannedAtMs) < groupsRestMs(image)) {
             return List.of();
@@ -130,7 +141,9 @@ final class MetaLeadership implements Outlook {
         ClusterSight sight = sight(image);
         certification.tend(image, sight);
         scrubs.tend(image, sight);
-        missedDeletions.tend(image, sight);
+        if (knowsVolumes) {
+            missedDeletions.tend(image, sight);
+        }
         List<Step> steps = PlacementDriver.plan(image, sight);
         groupsSettled = steps.isEmpty();
         return steps;

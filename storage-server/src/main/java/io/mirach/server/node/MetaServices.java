@@ -23,12 +23,15 @@ import io.mirach.server.maintenance.Verification;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.MetadataStateMachine;
 import io.mirach.server.metadata.Security;
+import io.mirach.server.placement.Step;
 import io.mirach.server.reconcile.GroupSteps;
 import io.mirach.server.reconcile.Reconciler;
 import io.mirach.server.reconcile.VolumeSteps;
+import io.mirach.server.recovery.Stocktaking;
 import io.mirach.server.transport.RequestHandler;
 import io.mirach.tls.Authenticator;
 import io.mirach.tls.Keyring;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -53,6 +56,7 @@ final class MetaServices implements MetadataStateMachine.Listener {
     private final StoredBytesSurvey survey;
     private final ClusterService service;
     private final MetaLeadership leadership;
+    private final Stocktaking stocktaking;
     private final Reconciler reconciler;
     private final boolean feedsSyslog;
     private final Executor keys;
@@ -108,6 +112,7 @@ final class MetaServices implements MetadataStateMachine.Listener {
                         config,
                         links.security().clock(),
                         () -> meta.state().level().inForce());
+        this.stocktaking = new Stocktaking(groupOrders::volumes, meta::propose);
         VolumeSteps volumeSteps = new VolumeSteps(links.map()::image, meta, links.routing(), terms);
         GroupSteps groupSteps =
                 new GroupSteps(
@@ -115,7 +120,7 @@ final class MetaServices implements MetadataStateMachine.Listener {
         this.reconciler =
                 new Reconciler(
                         () -> meta.ready().thenCompose(ready -> links.security().clock().started()),
-                        () -> leadership.plan(links.map().image()),
+                        this::plan,
                         step -> step.takenBy(volumeSteps, groupSteps),
                         threads.reconcile);
         this.service =
@@ -147,6 +152,13 @@ final class MetaServices implements MetadataStateMachine.Listener {
 
     Map<Opcode, RequestHandler> handlers(Authenticator.Refusals refusals) {
         return service.handlers(refusals);
+    }
+
+    private List<Step> plan() {
+        // Before the map, which has all adopted volumes by the time that the stock is taken.
+        MetaState state = meta.state();
+        stocktaking.tend(state, observations);
+        return leadership.plan(links.map().image(), state.recovery());
     }
 
     Reconciler reconciler() {

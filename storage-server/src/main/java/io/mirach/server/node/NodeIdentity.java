@@ -12,10 +12,12 @@ import io.mirach.model.ReplicaSet;
 import io.mirach.model.StorageNode;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.server.metadata.MetaRebuild;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -91,7 +93,10 @@ final class NodeIdentity implements AutoCloseable {
             return;
         }
         requireTogether(known);
-        membership = known.get(0).identity();
+        membership =
+                known.stream()
+                        .flatMap(dir -> dir.identity().stream())
+                        .max(Comparator.comparingLong(DirIdentity::generation));
         known.forEach(
                 dir -> required.accumulateAndGet(dir.identity().orElseThrow().level(), Math::max));
         if (disks.roster().version() == 0) {
@@ -159,7 +164,9 @@ final class NodeIdentity implements AutoCloseable {
         }
     }
 
-    /** Has a data dir note the node's level, its roster, and whether it is secured. */
+    /**
+     * Has a data dir note the node's level, its meta group, its roster, and whether it is secured.
+     */
     CompletableFuture<Void> update(Disk disk) {
         return disk.use(
                 "Its identity cannot be written",
@@ -173,12 +180,34 @@ final class NodeIdentity implements AutoCloseable {
                                 dir.path(),
                                 level);
                     }
+                    noteMetaGroup(dir);
                     if (secured) {
                         dir.markSecured();
                     }
                     disks.writeRoster(dir);
                     noteLevel();
                 });
+    }
+
+    private void noteMetaGroup(NodeDir dir) {
+        DirIdentity known = dir.identity().orElseThrow();
+        membership
+                .map(node -> known.following(node.metaGroupId(), node.metaMembers()))
+                .filter(next -> !next.equals(known))
+                .ifPresent(dir::initialise);
+    }
+
+    /** Notes a recovered meta group in the data dirs, for the next start. Blocks. */
+    synchronized void follow(UUID metaGroupId, List<MetaMember> members) {
+        raise(MetaRebuild.LEVEL);
+        membership = membership.map(known -> known.following(metaGroupId, members));
+        Disks.awaitEach(disks.sound(), this::update);
+    }
+
+    /** As {@link #raise}, but blocks until it is done. */
+    void raiseNow(int level) {
+        raise(level);
+        Disks.awaitEach(disks.sound(), this::update);
     }
 
     /** Whether a data dir lacks the level or the roster. */

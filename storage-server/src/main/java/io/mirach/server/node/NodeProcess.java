@@ -108,7 +108,7 @@ public final class NodeProcess implements AutoCloseable, NodeControl {
     }
 
     /** Whether the cluster has gone on with another map than this process holds. */
-    boolean hasOutvotedMap() {
+    public boolean hasOutvotedMap() {
         return member.filter(ClusterMember::hasOutvotedMap).isPresent();
     }
 

@@ -3,8 +3,10 @@ package io.mirach.server.transport;
 import io.mirach.client.transport.ClusterSocket;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.client.transport.NodeAddress;
+import io.mirach.protocol.Frame;
 import io.mirach.protocol.FrameDecoder;
 import io.mirach.protocol.Opcode;
+import io.mirach.protocol.cluster.Hello;
 import io.mirach.tls.Authenticator;
 import io.mirach.tls.Strangers;
 import io.netty.bootstrap.ServerBootstrap;
@@ -57,11 +59,26 @@ public final class NativeServer implements AutoCloseable {
             Supplier<Optional<UUID>> clusterId,
             Authenticator authenticator)
             throws IOException {
+        return start(
+                config,
+                loops,
+                handlers,
+                () -> new Hello(Frame.PROTOCOL_VERSION, clusterId.get(), self),
+                authenticator);
+    }
+
+    /** The same with all that this node says of itself. */
+    public static NativeServer start(
+            NativeServerConfig config,
+            EventLoops loops,
+            Map<Opcode, RequestHandler> handlers,
+            Supplier<Hello> hello,
+            Authenticator authenticator)
+            throws IOException {
         ChannelGroup connections =
                 new DefaultChannelGroup("native", GlobalEventExecutor.INSTANCE, true);
         RequestRoutes routes =
-                new RequestRoutes(
-                        handlers, self, clusterId, authenticator, new CallerLimits(config));
+                new RequestRoutes(handlers, hello, authenticator, new CallerLimits(config));
         RequestMemory memory = new RequestMemory(config.maxBytesInAll());
         ServerBootstrap bootstrap =
                 new ServerBootstrap()

@@ -1,31 +1,39 @@
 package io.mirach.server.transport;
 
 import io.mirach.model.trust.Caller;
-import io.mirach.protocol.Frame;
+import io.mirach.model.trust.Permission;
+import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.Hello;
 import io.mirach.tls.Authenticator;
 import java.util.Arrays;
+import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /** Who answers which opcode, and what this node says of itself. Immutable; any thread. */
 final class RequestRoutes {
+    private static final RequestHandler OTHER_GENERATION =
+            (caller, body) -> {
+                body.release();
+                return CompletableFuture.failedFuture(
+                        new MirachException(
+                                ErrorCode.NOT_LEADER, "this node follows another meta group"));
+            };
+
     // By opcode number: looked up once per request.
     private final RequestHandler[] byNumber;
     private final Opcode[] opcodes;
     private final Authenticator authenticator;
     private final CallerLimits limits;
-    private final String self;
-    private final Supplier<Optional<UUID>> clusterId;
+    private final Supplier<Hello> hello;
 
     RequestRoutes(
             Map<Opcode, RequestHandler> handlers,
-            String self,
-            Supplier<Optional<UUID>> clusterId,
+            Supplier<Hello> hello,
             Authenticator authenticator,
             CallerLimits limits) {
         if (handlers.containsKey(Opcode.HELLO) || handlers.containsKey(Opcode.PING)) {
@@ -38,8 +46,31 @@ final class RequestRoutes {
         this.opcodes = new Opcode[highest + 1];
         handlers.keySet().forEach(opcode -> opcodes[opcode.number()] = opcode);
         this.authenticator = authenticator;
-        this.self = self;
-        this.clusterId = clusterId;
+        this.hello = hello;
+    }
+
+    /**
+     * The routes for a peer. Nodes that follow different meta groups take no orders from each
+     * other, and no map. They only tell each other which one they follow. Clients name no
+     * generation.
+     */
+    RequestRoutes forPeer(Hello peer) {
+        if (peer.metaGeneration().equals(hello().metaGeneration())) {
+            return this;
+        }
+        Map<Opcode, RequestHandler> handlers = new EnumMap<>(Opcode.class);
+        for (Opcode opcode : Opcode.values()) {
+            boolean refused =
+                    switch (opcode) {
+                        case META_FOLLOWED, META_REMAINS -> false;
+                        case GET_MAP -> peer.metaGeneration().isPresent();
+                        default -> opcode.permission() == Permission.REPLICATE;
+                    };
+            handlerOf(opcode.number())
+                    .ifPresent(
+                            handler -> handlers.put(opcode, refused ? OTHER_GENERATION : handler));
+        }
+        return new RequestRoutes(handlers, hello, authenticator, limits);
     }
 
     Optional<RequestHandler> handlerOf(int opcode) {
@@ -68,6 +99,6 @@ final class RequestRoutes {
     }
 
     Hello hello() {
-        return new Hello(Frame.PROTOCOL_VERSION, clusterId.get(), self);
+        return hello.get();
     }
 }

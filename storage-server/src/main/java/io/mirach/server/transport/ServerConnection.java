@@ -53,7 +53,7 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
     private final FrameDecoder frames;
     private final Visitor visitor;
     private final NativeServerConfig config;
-    private final RequestRoutes routes;
+    private RequestRoutes routes;
     private final RequestMemory.Account memory;
     private final WriteBatch<Reply> outbox;
     // Any thread removes from it.
@@ -267,6 +267,7 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
             return;
         }
         peer = theirs.from();
+        routes = routes.forPeer(theirs);
         try {
             join(visitor.caller());
         } catch (MirachException e) {

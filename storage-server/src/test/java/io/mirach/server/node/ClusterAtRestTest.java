@@ -300,7 +300,7 @@ class ClusterAtRestTest {
                     new RenewAttachments(
                             "gw1", "secret", List.of(new RenewAttachments.Held(VM1, epoch))));
         }
-        List<Step> steps = leader.leadership.plan(image());
+        List<Step> steps = leader.leadership.plan(image(), Optional.empty());
         steps.forEach(this::take);
         return steps;
     }

@@ -158,6 +158,7 @@ public final class StatusAdmin {
                         new DiskHealth(image, leader.level().inForce(), outlook.replaceAfterMs())
                                 .of(new DiskReports(image, observations, outlook).all()))
                 .withReasons(ClockHealth.of(clock.time(), clock.differing()))
+                .withReasons(new RecoveredCluster(leader, observations).reasons())
                 .with(upgrade.view())
                 .with(security.view());
     }

@@ -267,7 +267,8 @@ public final class NodeAdmin {
                         .equals(view.dataDirs().stream().map(DataDirView::raftAddress).toList());
     }
 
-    private static List<NodeInitRequest.MetaMember> metaMembers(ClusterImage image) {
+    /** Where a node without a map asks for one. */
+    public static List<NodeInitRequest.MetaMember> metaMembers(ClusterImage image) {
         List<NodeInitRequest.MetaMember> members = new ArrayList<>();
         for (Replica replica : image.metaReplicas().replicas()) {
             StorageNode node = image.nodes().get(replica.node());

@@ -68,7 +68,8 @@ public final class RecoveryAdmin {
             return up
                     && report.filter(r -> r.status().role() != ReplicaStatus.Role.LOST)
                             .filter(r -> r.damage().beyondRepair().isEmpty())
-                            .filter(r -> r.status().applied().index() >= 0)
+                            // After a restart without a leader, all that it has may be in its log.
+                            .filter(r -> applied() >= 0 || r.status().logStartIndex() == 0)
                             .isPresent();
         }
 
@@ -201,7 +202,11 @@ public final class RecoveryAdmin {
                         .filter(Left::isUsable)
                         .max(Left.BEST_LAST)
                         .orElseThrow();
-        return recover(pg, before, survivor.replica(), survivor.applied());
+        return recover(
+                pg,
+                before,
+                survivor.replica(),
+                Math.max(FreshStart.APPLIED_NOTHING + 1, survivor.applied()));
     }
 
     private RecoveryView recover(int pg, RecoveryView before, Replica survivor, long applied) {

@@ -1,0 +1,181 @@
+package io.mirach.cli.cluster;
+
+import io.mirach.admin.AdminCall;
+import io.mirach.admin.AdminClient;
+import io.mirach.admin.ClusterRecoverRequest;
+import io.mirach.admin.ClusterRecoveryView;
+import io.mirach.admin.NodeSummary;
+import io.mirach.admin.Routes;
+import io.mirach.admin.StatusView;
+import io.mirach.cli.ChangeCommand;
+import io.mirach.cli.Progress;
+import io.mirach.model.Printable;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code mirach cluster recover}. */
+@Command(
+        name = "recover",
+        description = {
+            "Let a meta group that lost its majority for good go on from one replica.",
+            "Run it as root on the node with the newest replica; any other node says which that is. Start all nodes that are left first. Those that are gone must be off, not just out of reach.",
+            "Orders that only the lost members had are lost, and all volumes are detached. Volumes and snapshots that the map has missed come back under new names. docs/recovery.md has all steps."
+        },
+        footer = {
+            "",
+            "Examples:",
+            "  mirach cluster recover --dry-run",
+            "  mirach cluster recover --accept-data-loss",
+            "  mirach cluster recover --discard-old"
+        })
+final class ClusterRecoverCommand extends ChangeCommand {
+    private static final Duration START_LIMIT = Duration.ofMinutes(10);
+    private static final Set<String> REPORTS =
+            Set.of(
+                    ClusterRecoveryView.RECOVERING,
+                    ClusterRecoveryView.RECOVERED,
+                    ClusterRecoveryView.REVOCATIONS_IN_DOUBT);
+
+    @Option(
+            names = "--accept-data-loss",
+            description = "Needed: orders that only the lost members had are lost.")
+    boolean acceptDataLoss;
+
+    @Option(names = "--yes", description = "Do not ask.")
+    boolean yes;
+
+    @Option(
+            names = "--discard-old",
+            description =
+                    "After a recovery, when all is checked: delete the replicas that the map does not name, let trash and snapshots expire again, and end the report in 'mirach status'.")
+    boolean discardOld;
+
+    /** A named port is asked, and refuses. This machine's node may be of another cluster. */
+    @Override
+    protected boolean isForThisNode() {
+        return !discardOld && api.choice().meansThisNode();
+    }
+
+    @Override
+    protected boolean plansInLines() {
+        return true;
+    }
+
+    @Override
+    protected List<AdminCall> requests() {
+        if (discardOld && acceptDataLoss) {
+            throw new MirachException(
+                            ErrorCode.INVALID_ARGUMENT,
+                            "--discard-old comes after a recovery, and takes no other options of one")
+                    .withRemedy("mirach cluster recover --discard-old");
+        }
+        if (!discardOld && !acceptDataLoss && !dryRun) {
+            throw new MirachException(
+                            ErrorCode.INVALID_ARGUMENT,
+                            "orders that only the lost members had are lost by this: look with --dry-run, and say that you accept it")
+                    .withRemedy("mirach cluster recover --accept-data-loss");
+        }
+        return List.of(
+                discardOld
+                        ? AdminCall.delete(Routes.CLUSTER_RECOVERY)
+                        : AdminCall.post(Routes.CLUSTER_RECOVERY, new ClusterRecoverRequest(true)));
+    }
+
+    @Override
+    protected String check(AdminClient client) {
+        return discardOld
+                ? lines(
+                        "end the report of the recovery, and delete what is kept",
+                        reasons(client, Set.of(ClusterRecoveryView.REPLICAS_KEPT)).stream()
+                                .flatMap(reason -> reason.items().stream())
+                                .toList())
+                : plan(look(client));
+    }
+
+    private static ClusterRecoveryView look(AdminClient client) {
+        try {
+            return client.clusterRecovery();
+        } catch (MirachException e) {
+            throw e.code() == ErrorCode.FORBIDDEN || e.code() == ErrorCode.UNAUTHENTICATED
+                    ? e.withRemedy(
+                            "run this as root on a node, with --endpoint unix:STATE-DIR/admin.sock; a node without a state-dir needs one first, see docs/recovery.md")
+                    : e;
+        }
+    }
+
+    private static String plan(ClusterRecoveryView view) {
+        return view.recovered()
+                ? "do nothing: the meta group is recovered already"
+                : lines(
+                        "recover the meta group from the replica on "
+                                + view.node()
+                                + (view.raisesLevel() ? ", raise the cluster's level" : "")
+                                + ", and detach all volumes",
+                        view.replicas());
+    }
+
+    private static String lines(String first, List<String> items) {
+        return first
+                + items.stream()
+                        .map(item -> "\n  " + Printable.line(item))
+                        .collect(Collectors.joining());
+    }
+
+    @Override
+    protected void change(AdminClient client, PrintWriter out) throws InterruptedException {
+        if (discardOld) {
+            client.endClusterRecovery();
+            out.println("the recovery is over, and what was kept is deleted");
+            return;
+        }
+        ClusterRecoveryView view = look(client);
+        if (!yes && !view.recovered()) {
+            confirm(
+                    "This will " + plan(view) + "\nOrders that only the lost members had are lost.",
+                    "recover");
+        }
+        Progress progress = progress();
+        // The node starts again, maybe before it has answered. The order is safe to repeat.
+        progress.watch(
+                () -> client.recoverCluster(new ClusterRecoverRequest(true)),
+                done -> true,
+                done -> "",
+                START_LIMIT);
+        progress.tell(
+                view.recovered()
+                        ? "the meta group is recovered already"
+                        : "node " + view.node() + " starts again with the new meta group");
+        // Until all are back, their placement groups would seem to need a recovery too.
+        List<String> away =
+                progress.watch(
+                        () ->
+                                client.status().nodes().stream()
+                                        .filter(node -> node.state() == NodeSummary.State.DOWN)
+                                        .map(NodeSummary::name)
+                                        .filter(view.nodesLeft()::contains)
+                                        .toList(),
+                        List::isEmpty,
+                        nodes -> "waiting for " + String.join(", ", nodes),
+                        START_LIMIT);
+        if (!away.isEmpty()) {
+            throw timedOut(String.join(", ", away) + " did not follow", START_LIMIT);
+        }
+        for (StatusView.Reason report : reasons(client, REPORTS)) {
+            out.println(report.detail());
+            out.println("  next: " + report.remedy());
+        }
+    }
+
+    private static List<StatusView.Reason> reasons(AdminClient client, Set<String> codes) {
+        return client.status().reasons().stream()
+                .filter(reason -> codes.contains(reason.code()))
+                .toList();
+    }
+}

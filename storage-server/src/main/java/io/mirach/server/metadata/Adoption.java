@@ -1,0 +1,324 @@
+package io.mirach.server.metadata;
+
+import io.mirach.model.Base;
+import io.mirach.model.ClusterImage;
+import io.mirach.model.LayerId;
+import io.mirach.model.Lifecycle;
+import io.mirach.model.Origin;
+import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Project;
+import io.mirach.model.SizeOrder;
+import io.mirach.model.Slot;
+import io.mirach.model.Snapshot;
+import io.mirach.model.SnapshotTree;
+import io.mirach.model.Volume;
+import io.mirach.model.VolumeLabels;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Makes the map's record of a volume fit its placement groups, after a recovery of the meta group.
+ * Each group may be ahead of the map or behind it. The result is the newest state that any of them
+ * knows. So telling all groups of it anew changes nothing where that state is, and brings the
+ * others there. Pure.
+ */
+final class Adoption {
+    private static final String FOUND = "recovered-";
+    private static final String EMPTY = "empty-";
+
+    private final ClusterImage image;
+    private final MetaRecovery recovery;
+    private final RecoveryCommand.AdoptVolume stock;
+    private final long generation;
+    private final List<String> findings = new ArrayList<>();
+
+    Adoption(ClusterImage image, MetaRecovery recovery, RecoveryCommand.AdoptVolume stock) {
+        this.image = image;
+        this.recovery = recovery;
+        this.stock = stock;
+        this.generation = MetaGeneration.of(image.metaGroupId());
+    }
+
+    MetaTransition applyTo(MetaState state) {
+        Optional<Volume> known = image.volumes().find(stock.volume());
+        if (known.map(volume -> volume.state() == Volume.State.DELETING)
+                .orElse(stock.held().isEmpty())) {
+            return MetaTransition.unchanged(state);
+        }
+        Volume volume =
+                withGapsTold(
+                        withOrigin(
+                                withSize(
+                                        withLayers(
+                                                known.map(Adoption::sealed)
+                                                        .orElseGet(this::found)))));
+        ClusterImage next = ImageEdit.put(image, volume);
+        if (!image.hasProject(volume.project()) && known.isEmpty()) {
+            next =
+                    ImageEdit.put(
+                            next,
+                            new Project(
+                                    volume.project(),
+                                    Project.Quota.NONE,
+                                    Optional.of(next.version())));
+        }
+        return AttachmentChanges.toAdmit(
+                state.with(noted(volume)), next, image.accessTo(volume.id()));
+    }
+
+    /** What an earlier copy of the command has found stays. */
+    private MetaRecovery noted(Volume volume) {
+        String key = Long.toString(volume.id().value());
+        String before = recovery.findings().getOrDefault(key, "");
+        findings.removeIf(before::contains);
+        return findings.isEmpty()
+                ? recovery
+                : recovery.with(
+                        ClusterImage.shared(recovery.findings())
+                                .plus(
+                                        key,
+                                        (before.isEmpty() ? "" : before + "; ")
+                                                + String.join("; ", findings)));
+    }
+
+    private Optional<HeldVolume> newest() {
+        return stock.held().stream().max(Comparator.comparing(HeldVolume::head));
+    }
+
+    private Optional<Origin> heldOrigin() {
+        return stock.held().stream()
+                .flatMap(held -> held.origin().stream())
+                .max(Comparator.comparingLong(Origin::snapshot));
+    }
+
+    /** As of its first layer. Its owner is unknown, so it gets a project that nobody has. */
+    private Volume found() {
+        HeldVolume held = newest().orElseThrow();
+        findings.add("was not in the map");
+        return new Volume(
+                        stock.volume(),
+                        freeName(FOUND + stock.volume().value(), image::volumeNamed),
+                        held.sizeBytes(),
+                        held.extentBytes(),
+                        slots(),
+                        new LayerId(Collections.min(held.restsOn().keySet())),
+                        Volume.State.CREATING,
+                        recovery.atMs())
+                .withOrigin(heldOrigin())
+                .with(Lifecycle.NEW.with(new VolumeLabels(FOUND + generation, Map.of())));
+    }
+
+    /**
+     * A slot that nobody serves goes to a group without the volume: the others' slots are fixed.
+     */
+    private List<PlacementGroupId> slots() {
+        Optional<Volume> parent = heldOrigin().map(Origin::volume).flatMap(image.volumes()::find);
+        return IntStream.range(0, Slot.COUNT)
+                .mapToObj(
+                        slot ->
+                                stock.slotBits().keySet().stream()
+                                        .filter(
+                                                group ->
+                                                        (stock.slotBits().get(group) >>> slot & 1)
+                                                                != 0)
+                                        .sorted()
+                                        .findFirst()
+                                        .or(
+                                                () ->
+                                                        parent.map(its -> its.slots().get(slot))
+                                                                .filter(this::lacksIt))
+                                        .or(
+                                                () ->
+                                                        image.placementGroups().keySet().stream()
+                                                                .filter(this::lacksIt)
+                                                                .sorted()
+                                                                .findFirst())
+                                        .orElseThrow())
+                .toList();
+    }
+
+    private boolean lacksIt(PlacementGroupId group) {
+        return !stock.slotBits().containsKey(group);
+    }
+
+    /** A seal that was under way may have been acknowledged. Opening the volume completes it. */
+    private static Volume sealed(Volume volume) {
+        return volume.sealing().isEmpty() ? volume : SnapshotChanges.sealed(volume);
+    }
+
+    private boolean isForgotten(long snapshot) {
+        return stock.held().stream().anyMatch(held -> held.hasForgotten(snapshot));
+    }
+
+    private Volume withLayers(Volume known) {
+        Volume volume = known;
+        for (long layer :
+                new TreeSet<>(newest().map(held -> held.restsOn().keySet()).orElse(Set.of()))) {
+            if (layer > known.head().value() && !isForgotten(layer)) {
+                volume = withHead(volume, new LayerId(layer));
+            }
+        }
+        volume = volume.with(volume.tree().without(each -> isForgotten(each.id())));
+        for (Snapshot snapshot : volume.snapshots()) {
+            if (isForgotten(snapshot.id())) {
+                volume = volume.withSnapshot(snapshot.in(Snapshot.State.DROPPED));
+            }
+        }
+        tellSnapshots(
+                "snapshots found: ",
+                volume.snapshots().stream().filter(each -> known.snapshot(each.id()).isEmpty()));
+        tellSnapshots(
+                "snapshots that had been deleted: ",
+                known.snapshots().stream().filter(each -> isForgotten(each.id())));
+        if (findings.isEmpty() && !volume.head().equals(known.head())) {
+            findings.add("may have been rolled back");
+        }
+        // Groups may have lost writes by a recovery of their own that the map has missed.
+        return volume.withSnapshots(
+                volume.snapshots().stream().map(Snapshot::withoutDigest).toList());
+    }
+
+    private void tellSnapshots(String what, Stream<Snapshot> snapshots) {
+        List<String> names = snapshots.filter(Snapshot::visible).map(Snapshot::name).toList();
+        if (!names.isEmpty()) {
+            findings.add(what + String.join(", ", names));
+        }
+    }
+
+    /**
+     * Repeats a seal or rollback. Groups keep no sizes of snapshots, so it takes the largest known.
+     */
+    private Volume withHead(Volume volume, LayerId head) {
+        long id = volume.head().value();
+        long sizeBytes =
+                stock.held().stream()
+                        .mapToLong(HeldVolume::sizeBytes)
+                        .reduce(volume.sizeBytes(), Math::max);
+        List<Snapshot> snapshots = new ArrayList<>(volume.snapshots());
+        snapshots.add(
+                new Snapshot(
+                                id,
+                                freeName(FOUND + id, volume::snapshotNamed),
+                                volume.head(),
+                                sizeBytes,
+                                Snapshot.State.READY,
+                                recovery.atMs())
+                        .on(volume.headBase()));
+        SnapshotTree tree =
+                new SnapshotTree(snapshots, Optional.empty())
+                        .without(each -> each.id() == id && isForgotten(id));
+        Map<Long, Long> restsOn = newest().orElseThrow().restsOn();
+        Optional<Long> below =
+                firstKept(
+                        Optional.of(restsOn.get(head.value())),
+                        each -> Optional.ofNullable(restsOn.get(each)));
+        if (below.isPresent() && !below.equals(firstKept(tree.underHead(), tree::under))) {
+            findings.add(
+                    "was rolled back to "
+                            + tree.snapshots().stream()
+                                    .filter(each -> each.id() == below.get())
+                                    .map(Snapshot::name)
+                                    .findFirst()
+                                    .orElse("a snapshot"));
+            tree = new SnapshotTree(tree.snapshots(), Optional.of(new Base(below.get(), head)));
+        }
+        return volume.with(head, tree, Optional.empty());
+    }
+
+    /** That snapshot, or the nearest below it that no group has forgotten. */
+    private Optional<Long> firstKept(Optional<Long> from, Function<Long, Optional<Long>> under) {
+        Optional<Long> at = from;
+        while (at.filter(this::isForgotten).isPresent()) {
+            at = at.flatMap(under);
+        }
+        return at;
+    }
+
+    /** Of equal versions the largest counts: a group that is still cutting has a smaller one. */
+    private Volume withSize(Volume volume) {
+        Lifecycle life = volume.lifecycle();
+        long sizeBytes =
+                stock.held().stream()
+                        .filter(held -> held.sizeVersion() > life.size().version())
+                        .max(
+                                Comparator.comparingLong(HeldVolume::sizeVersion)
+                                        .thenComparingLong(HeldVolume::sizeBytes))
+                        .map(HeldVolume::sizeBytes)
+                        .orElse(volume.resized().sizeBytes());
+        if (sizeBytes != volume.sizeBytes()) {
+            findings.add("was resized to " + sizeBytes + " bytes");
+        }
+        return volume.with(
+                        new Lifecycle(
+                                new SizeOrder(generation, Optional.of(sizeBytes), false),
+                                life.trashed(),
+                                life.labels(),
+                                life.schedule()))
+                .resized();
+    }
+
+    /** If one group has freed a clone of its parent, that was ordered, and the others follow. */
+    private Volume withOrigin(Volume volume) {
+        boolean freed = stock.held().stream().anyMatch(held -> held.origin().isEmpty());
+        return volume.withOrigin(
+                volume.origin()
+                        .filter(
+                                origin ->
+                                        image.volumes()
+                                                .find(origin.volume())
+                                                .filter(
+                                                        parent ->
+                                                                parent.state()
+                                                                                != Volume.State
+                                                                                        .DELETING
+                                                                        && parent.slots()
+                                                                                .equals(
+                                                                                        volume
+                                                                                                .slots()))
+                                                .flatMap(
+                                                        parent ->
+                                                                parent.snapshot(origin.snapshot()))
+                                                .isPresent())
+                        .map(origin -> freed ? origin.flattening() : origin));
+    }
+
+    /** One that no group holds was probably deleted. Nobody must get zeroes under its name. */
+    private Volume withGapsTold(Volume volume) {
+        List<String> lacking =
+                volume.slots().stream()
+                        .filter(this::lacksIt)
+                        .distinct()
+                        .sorted()
+                        .map(PlacementGroupId::toString)
+                        .toList();
+        String name = EMPTY + volume.id().value();
+        if (stock.held().isEmpty() && !volume.name().startsWith(name)) {
+            findings.add(
+                    "was named "
+                            + volume.name()
+                            + "; no placement group holds it, so it had been deleted or is lost");
+            return volume.named(freeName(name, image::volumeNamed));
+        }
+        if (!stock.held().isEmpty() && !lacking.isEmpty()) {
+            findings.add("has lost what it had in " + String.join(", ", lacking));
+        }
+        return volume;
+    }
+
+    private static String freeName(String wanted, Function<String, Optional<?>> owner) {
+        String name = wanted;
+        for (int more = 2; owner.apply(name).isPresent(); more++) {
+            name = wanted + "-" + more;
+        }
+        return name;
+    }
+}

@@ -1,0 +1,164 @@
+package io.mirach.server.metadata;
+
+import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
+import io.mirach.model.GroupTable;
+import io.mirach.model.PlacementGroup;
+import io.mirach.model.Proofs;
+import io.mirach.model.Replica;
+import io.mirach.model.ReplicaSet;
+import io.mirach.model.Volume;
+import io.mirach.model.VolumeAccess;
+import io.mirach.model.trust.AuditEvent;
+import io.mirach.model.trust.Trust;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * The order to recover the meta group, and what it makes of the survivor's state. It never fails:
+ * the old replica is retired by then. Pure.
+ *
+ * @param metaGroupId see {@link MetaGeneration}
+ * @param topology the newest that any node had
+ * @param trust likewise
+ * @param order for the audit log
+ */
+public record MetaRebuild(
+        UUID metaGroupId,
+        Replica survivor,
+        ClusterImage topology,
+        Optional<Trust> trust,
+        AuditEvent order) {
+    /** The level that a recovery writes, and to which it raises a cluster. */
+    public static final int LEVEL = ClusterLevel.CHECKS_AT_APPLY;
+
+    /**
+     * The first state of the new meta group.
+     *
+     * @param newAuthority for a survivor that has missed that the cluster was secured
+     */
+    public MetaState applyTo(MetaState old, Supplier<Authority> newAuthority) {
+        long floor = MetaGeneration.of(metaGroupId);
+        MetaState.Counters drawn = old.counters();
+        long admission = Math.max(floor, drawn.nextAdmission());
+        MetaState next =
+                old.with(
+                                fenced(placed(old.image().orElse(topology), floor), admission)
+                                        .at(Math.max(floor, old.version() + 1)),
+                                new MetaState.Counters(
+                                        Math.max(floor, drawn.nextVolume()),
+                                        Math.max(floor, drawn.nextLayer()),
+                                        Math.max(floor, drawn.nextEpoch()),
+                                        admission + 1))
+                        .with(
+                                new ClusterLevel(
+                                        Math.max(LEVEL, old.level().inForce()),
+                                        Math.max(LEVEL, old.level().required())))
+                        .with(
+                                new MetaRecovery(
+                                        survivor.node(),
+                                        order.timeMs(),
+                                        false,
+                                        Optional.empty(),
+                                        old.recovery()
+                                                .map(MetaRecovery::findings)
+                                                .orElse(Map.of())));
+        return old.security()
+                .or(
+                        () ->
+                                trust.map(
+                                        told ->
+                                                Security.of(
+                                                        told.clusterId(),
+                                                        told.closed(),
+                                                        newAuthority.get(),
+                                                        told.grants())))
+                .map(
+                        known ->
+                                AuditEvents.append(
+                                        next.with(secured(known, floor)),
+                                        List.of(order),
+                                        AuditLog.KEPT))
+                .orElse(next);
+    }
+
+    private ClusterImage placed(ClusterImage own, long floor) {
+        ClusterImage newest = topology.version() > own.version() ? topology : own;
+        GroupTable groups = newest.placementGroups();
+        for (PlacementGroup group : newest.placementGroups().values()) {
+            ReplicaSet set = group.replicaSet();
+            groups =
+                    groups.with(
+                            group.with(new ReplicaSet(floor, set.replicas(), set.move()))
+                                    .withProofs(Proofs::begunAnew));
+        }
+        return new ClusterImage(
+                own.version(),
+                own.clusterId(),
+                metaGroupId,
+                new ReplicaSet(floor, members(newest.metaReplicas())),
+                newest.nodes(),
+                groups,
+                own.volumes(),
+                own.access(),
+                own.gateways(),
+                own.projects());
+    }
+
+    /** The lost ones stay in the map, so that they are replaced as those of any group. */
+    private List<Replica> members(ReplicaSet set) {
+        return Stream.concat(
+                        Stream.of(survivor),
+                        (set.replicas().contains(survivor) ? set.replicas() : set.target())
+                                .stream().filter(other -> !other.node().equals(survivor.node())))
+                .limit(set.replicas().size())
+                .toList();
+    }
+
+    /** Orders to gateways go too: they may have been withdrawn, or given to another since. */
+    private static ClusterImage fenced(ClusterImage image, long admission) {
+        ClusterImage next = image;
+        for (Volume volume : image.volumes().values()) {
+            if (volume.state() != Volume.State.DELETING) {
+                VolumeAccess nobody =
+                        image.accessTo(volume.id())
+                                .releasing(
+                                        any -> true,
+                                        "the meta group was recovered, with possible loss")
+                                .withoutExports(any -> true)
+                                .withMigration(Optional.empty())
+                                .toAdmit(admission);
+                next =
+                        ImageEdit.put(
+                                ImageEdit.put(next, volume.inState(Volume.State.CREATING)), nobody);
+            }
+        }
+        return next;
+    }
+
+    /** Codes may have been used or revoked. The CA stays the survivor's, which has its key. */
+    private Security secured(Security known, long floor) {
+        Trust newest =
+                trust.filter(told -> told.version() > known.trust().version())
+                        .orElse(known.trust());
+        Map<String, Security.Issued> certificates = new HashMap<>(known.certificates());
+        certificates.keySet().retainAll(newest.grants().keySet());
+        return new Security(
+                        new Trust(
+                                Math.max(floor, newest.version() + 1),
+                                newest.clusterId(),
+                                newest.closed(),
+                                known.authority().certificates(),
+                                newest.grants()),
+                        known.authority(),
+                        Map.of(),
+                        certificates,
+                        known.revoked())
+                .withRevokedKeysOf(known.trust());
+    }
+}

@@ -1,0 +1,34 @@
+package io.mirach.server.metadata;
+
+import io.mirach.model.ClusterImage;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The last recovery of the meta group; from level 4 on.
+ *
+ * @param survivor the node whose replica it went on from
+ * @param stockTaken whether the map has all that the placement groups hold. Until then they get no
+ *     order about volumes.
+ * @param checkedAtMs when an administrator last said that all is checked
+ * @param findings what the map had missed, for people, by the id of a volume; until all is checked
+ */
+public record MetaRecovery(
+        String survivor,
+        long atMs,
+        boolean stockTaken,
+        Optional<Long> checkedAtMs,
+        Map<String, String> findings) {
+    public MetaRecovery {
+        findings = ClusterImage.shared(findings);
+    }
+
+    /** Until then no replica is removed, and nothing is deleted for its age. */
+    public boolean awaitsCheck() {
+        return checkedAtMs.isEmpty();
+    }
+
+    MetaRecovery with(Map<String, String> next) {
+        return new MetaRecovery(survivor, atMs, stockTaken, checkedAtMs, next);
+    }
+}

@@ -1,0 +1,35 @@
+package io.mirach.server.recovery;
+
+import io.mirach.model.ClusterImage;
+import io.mirach.model.Replica;
+import io.mirach.model.trust.Trust;
+import io.mirach.raft.LogPosition;
+import io.mirach.raft.ReplicaStatus;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * The answer to META_REMAINS: what a node has of the meta group.
+ *
+ * @param metaGroupId the one that it follows
+ * @param replicas of that group
+ */
+public record Remains(
+        UUID metaGroupId, List<Copy> replicas, ClusterImage topology, Optional<Trust> trust) {
+    /**
+     * One replica.
+     *
+     * @param last its newest entry, committed or not
+     */
+    public record Copy(
+            Replica replica, ReplicaStatus status, LogPosition last, Optional<String> damage) {
+        boolean votes() {
+            return status.role() != ReplicaStatus.Role.LOST;
+        }
+
+        boolean isUsable() {
+            return votes() && damage.isEmpty() && last.index() >= 0;
+        }
+    }
+}

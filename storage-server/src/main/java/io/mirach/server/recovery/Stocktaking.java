@@ -1,0 +1,135 @@
+package io.mirach.server.recovery;
+
+import io.mirach.model.ClusterImage;
+import io.mirach.model.PlacementGroup;
+import io.mirach.model.PlacementGroupId;
+import io.mirach.model.VolumeId;
+import io.mirach.protocol.FutureFailure;
+import io.mirach.server.chunk.HeldVolumes;
+import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.metadata.HeldVolume;
+import io.mirach.server.metadata.MetaCommand;
+import io.mirach.server.metadata.MetaGeneration;
+import io.mirach.server.metadata.MetaReply;
+import io.mirach.server.metadata.MetaState;
+import io.mirach.server.metadata.RecoveryCommand;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * After a recovery of the meta group, asks every placement group what it holds, and has the map
+ * adopt that; on the meta leader. The answers stay true, since the groups get no order about
+ * volumes until this is done. After a failure, or with another leader, it begins anew. Thread-safe;
+ * never blocks.
+ */
+public final class Stocktaking {
+    private static final Logger LOG = LoggerFactory.getLogger(Stocktaking.class);
+
+    /** What the groups have said of one volume so far. */
+    private record Stock(Map<PlacementGroupId, Long> slotBits, Set<HeldVolume> held) {
+        Stock() {
+            this(new TreeMap<>(), new LinkedHashSet<>());
+        }
+    }
+
+    private final Function<HeldVolumes.Query, CompletableFuture<HeldVolumes>> groups;
+    private final Function<MetaCommand, CompletableFuture<MetaReply>> log;
+    private final AtomicBoolean underWay = new AtomicBoolean();
+
+    public Stocktaking(
+            Function<HeldVolumes.Query, CompletableFuture<HeldVolumes>> groups,
+            Function<MetaCommand, CompletableFuture<MetaReply>> log) {
+        this.groups = groups;
+        this.log = log;
+    }
+
+    /** The groups that cannot be asked now. */
+    public static List<PlacementGroupId> awaited(ClusterImage image, NodeObservations seen) {
+        return image.placementGroups().values().stream()
+                .filter(group -> seen.leader(group.raftGroupId()).isEmpty())
+                .map(PlacementGroup::id)
+                .sorted()
+                .toList();
+    }
+
+    /** Begins if it is due; called with each plan. */
+    public void tend(MetaState state, NodeObservations seen) {
+        if (state.recovery().filter(recovery -> !recovery.stockTaken()).isPresent()
+                && awaited(state.image().orElseThrow(), seen).isEmpty()
+                && underWay.compareAndSet(false, true)) {
+            take(state.image().orElseThrow())
+                    .whenComplete(
+                            (done, failure) -> {
+                                if (failure != null) {
+                                    LOG.warn(
+                                            "What the placement groups hold is asked again: {}",
+                                            FutureFailure.cause(failure).toString());
+                                }
+                                underWay.set(false);
+                            });
+        }
+    }
+
+    /** One request at a time. */
+    public CompletableFuture<?> take(ClusterImage image) {
+        Map<VolumeId, Stock> all = new TreeMap<>();
+        // Of volumes that were created since the recovery, the groups have yet to hear.
+        image.volumes().keySet().stream()
+                .filter(id -> id.value() < MetaGeneration.of(image.metaGroupId()))
+                .forEach(id -> all.put(id, new Stock()));
+        return inTurn(image.placementGroups().keySet(), group -> ask(group, 0, all))
+                .thenCompose(
+                        asked ->
+                                inTurn(
+                                        all.entrySet(),
+                                        each ->
+                                                logged(
+                                                        new RecoveryCommand.AdoptVolume(
+                                                                each.getKey(),
+                                                                each.getValue().slotBits(),
+                                                                List.copyOf(
+                                                                        each.getValue().held())))))
+                .thenCompose(adopted -> logged(new RecoveryCommand.StockTaken()));
+    }
+
+    private CompletableFuture<HeldVolumes> ask(
+            PlacementGroupId group, long after, Map<VolumeId, Stock> all) {
+        return groups.apply(new HeldVolumes.Query(group, after))
+                .thenCompose(
+                        page -> {
+                            long last = after;
+                            for (HeldVolumes.Entry entry : page.volumes()) {
+                                Stock stock =
+                                        all.computeIfAbsent(entry.volume(), id -> new Stock());
+                                stock.slotBits().put(group, entry.slotBits());
+                                stock.held().add(entry.held());
+                                last = entry.volume().value();
+                            }
+                            return page.more()
+                                    ? ask(group, last, all)
+                                    : CompletableFuture.completedFuture(page);
+                        });
+    }
+
+    private CompletableFuture<MetaReply> logged(MetaCommand command) {
+        return log.apply(command).thenApply(MetaReply::orThrow);
+    }
+
+    private static <T> CompletableFuture<?> inTurn(
+            Collection<T> items, Function<T, CompletableFuture<?>> step) {
+        CompletableFuture<?> last = CompletableFuture.completedFuture(true);
+        for (T item : items) {
+            last = last.thenCompose(done -> step.apply(item));
+        }
+        return last;
+    }
+}
