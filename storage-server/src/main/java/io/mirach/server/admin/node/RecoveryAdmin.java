@@ -9,6 +9,7 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.GroupRecovery;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Proofs;
 import io.mirach.model.Replica;
 import io.mirach.model.StorageNode;
 import io.mirach.model.Volume;
@@ -60,9 +61,12 @@ public final class RecoveryAdmin {
             Replica replica,
             Optional<NodeHeartbeat.ReplicaReport> report,
             boolean up,
-            boolean mixed) {
+            boolean mixed,
+            boolean unproven) {
         static final Comparator<Left> BEST_LAST =
-                Comparator.comparing((Left left) -> !left.mixed).thenComparingLong(Left::applied);
+                Comparator.comparing((Left left) -> !left.mixed)
+                        .thenComparingLong(Left::applied)
+                        .thenComparing(left -> !left.unproven);
 
         boolean isUsable() {
             return up
@@ -291,7 +295,8 @@ public final class RecoveryAdmin {
                                     seen.backfill(replica, raftGroup)
                                             .flatMap(NodeHeartbeat.Backfill::mixed)
                                             .orElse(false);
-                            return new Left(replica, report, up, mixed);
+                            boolean unproven = Proofs.of(group).unproven(replica.dataDir());
+                            return new Left(replica, report, up, mixed, unproven);
                         })
                 .toList();
     }
@@ -355,6 +360,9 @@ public final class RecoveryAdmin {
                                                     .role()
                                                     .name()
                                                     .toLowerCase(Locale.ROOT));
+        }
+        if (left.unproven() && left.isUsable() && !left.mixed()) {
+            state += ", unproven: not all of its blocks were compared";
         }
         return new RecoveryView.ReplicaLeft(
                 left.replica().node(),

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.admin.RecoveryView;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.Members;
@@ -31,6 +32,7 @@ class RecoveryAdminTest {
                     MetaFixtures.form(), new GroupCommand.ActivateGroup(new PlacementGroupId(1)));
     private final ClusterImage image = state.image().orElseThrow();
     private final NodeObservations seen = new NodeObservations(() -> 1, () -> 3);
+    private PlacementGroup group = image.placementGroups().get(new PlacementGroupId(1));
 
     private void heard(int node, long applied, boolean mixed) {
         UUID dir = MetaFixtures.dir(node);
@@ -64,10 +66,7 @@ class RecoveryAdminTest {
 
     private RecoveryView view() {
         return new RecoveryAdmin(null, seen, Clock.systemUTC(), UUID::randomUUID)
-                .view(
-                        image,
-                        image.placementGroups().get(new PlacementGroupId(1)),
-                        Optional.empty());
+                .view(image, group, Optional.empty());
     }
 
     @Test
@@ -80,6 +79,20 @@ class RecoveryAdminTest {
                 .anyMatch(left -> left.state().contains("blocks may be missing"));
         heard(2, 100, false);
         assertThat(view().survivor()).contains("node-2");
+    }
+
+    @Test
+    void anUnprovenReplicaIsNamedAndChosenOnlyIfItIsFurther() {
+        group = group.withProofs(proofs -> proofs.rebuilt(MetaFixtures.dir(1)));
+        heard(1, 100, false);
+        heard(2, 100, false);
+        assertThat(view().survivor()).contains("node-2");
+        assertThat(view().replicas())
+                .filteredOn(left -> left.state().contains("unproven"))
+                .map(RecoveryView.ReplicaLeft::node)
+                .containsExactly("node-1");
+        heard(1, 101, false);
+        assertThat(view().survivor()).contains("node-1");
     }
 
     @Test
