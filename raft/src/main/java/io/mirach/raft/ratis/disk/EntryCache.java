@@ -45,6 +45,8 @@ public final class EntryCache implements AutoCloseable {
     // Only a flush beyond the end of a cut shows that the entries in its place are written.
     private long cutFrom = Long.MAX_VALUE;
     private long cutThrough = -1;
+    // A cut goes segment by segment: its end is known once an entry is added.
+    private boolean cutting;
     private boolean idle;
     private boolean closed;
 
@@ -69,10 +71,7 @@ public final class EntryCache implements AutoCloseable {
 
     /** Takes the log's new last entry. */
     public synchronized void add(LogEntryProto entry) {
-        // Only here: a cut goes segment by segment, and nothing is added meanwhile.
-        if (replica != null && replica.flushed() > cutThrough) {
-            cutFrom = Long.MAX_VALUE;
-        }
+        cutting = false;
         lastIndex = entry.getIndex();
         entries.put(lastIndex, entry);
         account.add(bytes(entry));
@@ -87,6 +86,7 @@ public final class EntryCache implements AutoCloseable {
 
     /** These entries leave the log; others may take their indexes. */
     public synchronized void cut(long from, long through) {
+        cutting = true;
         cutFrom = Math.min(cutFrom, from);
         cutThrough = Math.max(cutThrough, through);
         for (long index = from; index <= through && !entries.isEmpty(); index++) {
@@ -117,7 +117,11 @@ public final class EntryCache implements AutoCloseable {
         if (replica == null || entries.isEmpty()) {
             return;
         }
-        long written = Math.min(replica.flushed(), cutFrom - 1);
+        long flushed = replica.flushed();
+        if (!cutting && flushed > cutThrough) {
+            cutFrom = Long.MAX_VALUE;
+        }
+        long written = Math.min(flushed, cutFrom - 1);
         long applied = replica.applied();
         boolean leads = replica.leads();
         for (Iterator<LogEntryProto> oldest = entries.values().iterator(); oldest.hasNext(); ) {

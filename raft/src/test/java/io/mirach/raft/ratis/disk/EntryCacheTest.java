@@ -203,6 +203,7 @@ class EntryCacheTest {
         append(80);
         for (int round = 0; round < 8; round++) {
             settle();
+            assertThat(budget.usedBytes()).isZero();
             assertReadsRight();
             if (round % 3 == 2) {
                 reopen();
