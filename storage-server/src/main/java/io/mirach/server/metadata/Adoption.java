@@ -55,12 +55,7 @@ final class Adoption {
             return MetaTransition.unchanged(state);
         }
         Volume volume =
-                withGapsTold(
-                        withOrigin(
-                                withSize(
-                                        withLayers(
-                                                known.map(Adoption::sealed)
-                                                        .orElseGet(this::found)))));
+                withGapsTold(withOrigin(withSize(withLayers(known.orElseGet(this::found)))));
         ClusterImage next = ImageEdit.put(image, volume);
         if (!image.hasProject(volume.project()) && known.isEmpty()) {
             next =
@@ -150,9 +145,8 @@ final class Adoption {
         return !stock.slotBits().containsKey(group);
     }
 
-    /** A seal that was under way may have been acknowledged. Opening the volume completes it. */
-    private static Volume sealed(Volume volume) {
-        return volume.sealing().isEmpty() ? volume : SnapshotChanges.sealed(volume);
+    static String nameOfFound(Volume volume, long snapshot) {
+        return freeName(FOUND + snapshot, volume::snapshotNamed);
     }
 
     private boolean isForgotten(long snapshot) {
@@ -207,7 +201,7 @@ final class Adoption {
         snapshots.add(
                 new Snapshot(
                                 id,
-                                freeName(FOUND + id, volume::snapshotNamed),
+                                nameOfFound(volume, id),
                                 volume.head(),
                                 sizeBytes,
                                 Snapshot.State.READY,
@@ -246,9 +240,12 @@ final class Adoption {
     /** Of equal versions the largest counts: a group that is still cutting has a smaller one. */
     private Volume withSize(Volume volume) {
         Lifecycle life = volume.lifecycle();
+        // An order under way counts only if a group has it: see OpenOrders.
+        long leastVersion =
+                life.size().version() + (life.size().pendingBytes().isPresent() ? -1 : 1);
         long sizeBytes =
                 stock.held().stream()
-                        .filter(held -> held.sizeVersion() > life.size().version())
+                        .filter(held -> held.sizeVersion() >= leastVersion)
                         .max(
                                 Comparator.comparingLong(HeldVolume::sizeVersion)
                                         .thenComparingLong(HeldVolume::sizeBytes))

@@ -10,6 +10,7 @@ import io.mirach.model.ReplicaSet;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
 import io.mirach.model.trust.AuditEvent;
+import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Trust;
 import java.util.HashMap;
 import java.util.List;
@@ -42,7 +43,8 @@ public record MetaRebuild(
      *
      * @param newAuthority for a survivor that has missed that the cluster was secured
      */
-    public MetaState applyTo(MetaState old, Supplier<Authority> newAuthority) {
+    public MetaState applyTo(MetaState last, Supplier<Authority> newAuthority) {
+        MetaState old = last.image().map(image -> OpenOrders.takenBack(last, image)).orElse(last);
         long floor = MetaGeneration.of(metaGroupId);
         MetaState.Counters drawn = old.counters();
         long admission = Math.max(floor, drawn.nextAdmission());
@@ -77,7 +79,7 @@ public record MetaRebuild(
                                                         told.clusterId(),
                                                         told.closed(),
                                                         newAuthority.get(),
-                                                        told.grants())))
+                                                        withKnownProjects(told, Map.of()))))
                 .map(
                         known ->
                                 AuditEvents.append(
@@ -124,21 +126,49 @@ public record MetaRebuild(
     private static ClusterImage fenced(ClusterImage image, long admission) {
         ClusterImage next = image;
         for (Volume volume : image.volumes().values()) {
-            if (volume.state() != Volume.State.DELETING) {
-                VolumeAccess nobody =
-                        image.accessTo(volume.id())
-                                .releasing(
-                                        any -> true,
-                                        "the meta group was recovered, with possible loss")
-                                .withoutExports(any -> true)
-                                .withMigration(Optional.empty())
-                                .toAdmit(admission);
-                next =
-                        ImageEdit.put(
-                                ImageEdit.put(next, volume.inState(Volume.State.CREATING)), nobody);
-            }
+
+            VolumeAccess nobody =
+                    image.accessTo(volume.id())
+                            .releasing(
+                                    any -> true, "the meta group was recovered, with possible loss")
+                            .withoutExports(any -> true)
+                            .withMigration(Optional.empty())
+                            .toAdmit(admission);
+            next =
+                    ImageEdit.put(
+                            ImageEdit.put(next, volume.inState(Volume.State.CREATING)), nobody);
         }
         return next;
+    }
+
+    /** Grants name projects, and in the older map a name may be another project's, or free. */
+    private static Map<String, Grant> withKnownProjects(Trust newest, Map<String, Grant> known) {
+        Map<String, Grant> grants = new HashMap<>();
+        newest.grants()
+                .forEach(
+                        (digest, grant) -> {
+                            Grant before = known.get(digest);
+                            List<String> projects =
+                                    grant.projects().stream()
+                                            .filter(
+                                                    project ->
+                                                            project.equals(Grant.ALL_PROJECTS)
+                                                                    || (before != null
+                                                                            && before.covers(
+                                                                                    project)))
+                                            .toList();
+                            if (!grant.role().isTenant() || !projects.isEmpty()) {
+                                grants.put(
+                                        digest,
+                                        new Grant(
+                                                grant.role(),
+                                                grant.name(),
+                                                projects,
+                                                grant.hosts(),
+                                                grant.expiresAtMs()));
+                            }
+                        });
+        return grants;
     }
 
     /** Codes may have been used or revoked. The CA stays the survivor's, which has its key. */
@@ -154,7 +184,7 @@ public record MetaRebuild(
                                 newest.clusterId(),
                                 newest.closed(),
                                 known.authority().certificates(),
-                                newest.grants()),
+                                withKnownProjects(newest, known.trust().grants())),
                         known.authority(),
                         Map.of(),
                         certificates,

@@ -446,7 +446,7 @@ final class SnapshotChanges {
                 && volume.sealing().filter(sealing -> sealing.snapshot() == snapshot).isPresent();
     }
 
-    static Volume sealed(Volume volume) {
+    private static Volume sealed(Volume volume) {
         return withOpenHead(volume, Snapshot.State.READY, Optional.empty());
     }
 

@@ -1,0 +1,112 @@
+package io.mirach.server.metadata;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mirach.model.ClusterImage;
+import io.mirach.model.LayerId;
+import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Snapshot;
+import io.mirach.model.Volume;
+import io.mirach.model.VolumeId;
+import io.mirach.model.trust.AuditEvent;
+import io.mirach.model.trust.Caller;
+import io.mirach.model.trust.Grant;
+import io.mirach.model.trust.Role;
+import io.mirach.model.trust.Trust;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Assertions;
+import org.junit.jupiter.api.Test;
+
+/** The survivor's last order was overwritten by a later leader, so no group has heard of it. */
+class MetaRebuildTest {
+    private static final VolumeId DB = new VolumeId(1);
+    private static final HeldVolume HELD =
+            new HeldVolume(
+                    4 << 20, 1 << 30, 0, new LayerId(2), Map.of(1L, 0L, 2L, 1L), Optional.empty());
+
+    private static MetaState rebuilt(MetaState survivor, Optional<Trust> newest) {
+        ClusterImage map = survivor.image().orElseThrow();
+        return new MetaRebuild(
+                        MetaGeneration.next(map.metaGroupId(), map.version(), 0),
+                        map.metaReplicas().replicas().get(0),
+                        map.topology(),
+                        newest,
+                        AuditEvent.of(Caller.local("root", "node-1"), "", "", "", 0))
+                .applyTo(survivor, Assertions::fail);
+    }
+
+    private static Volume adopted(MetaState survivor) {
+        MetaCommand stock =
+                new RecoveryCommand.AdoptVolume(
+                        DB, Map.of(new PlacementGroupId(1), -1L), List.of(HELD));
+        MetaState next = MetaTransition.apply(rebuilt(survivor, Optional.empty()), stock).next();
+        return next.image().orElseThrow().volumes().get(DB);
+    }
+
+    private static Volume after(MetaCommand overwritten) {
+        return adopted(
+                MetaFixtures.after(
+                        MetaFixtures.form(),
+                        MetaFixtures.create("db"),
+                        new VolumeCommand.VolumeOpened(DB),
+                        new SnapshotCommand.CreateSnapshot(DB, "old", 0),
+                        new SnapshotCommand.LayerSealed(DB, 1),
+                        overwritten));
+    }
+
+    @Test
+    void aCreationDoesNotGetTheVolumeThatHasItsId() {
+        Volume found = adopted(MetaFixtures.after(MetaFixtures.form(), MetaFixtures.create("a")));
+        assertThat(found.project()).startsWith("recovered-");
+    }
+
+    @Test
+    void aRollbackIsNotCarriedOut() {
+        Volume volume = after(new SnapshotCommand.RollBack(DB, 1, Optional.empty(), 0));
+        assertThat(volume.head()).isEqualTo(HELD.head());
+        assertThat(volume.snapshots()).extracting(Snapshot::name).containsExactly("old");
+    }
+
+    @Test
+    void nothingIsCutOff() {
+        assertThat(after(new VolumeCommand.ResizeVolume(DB, 1 << 20, true, false)).sizeBytes())
+                .isEqualTo(HELD.sizeBytes());
+    }
+
+    @Test
+    void noVolumeIsDeleted() {
+        assertThat(after(new VolumeCommand.DeleteVolumeAndSnapshots(DB, 0)).exists()).isTrue();
+        Volume trashed = after(new VolumeCommand.TrashVolume(DB, true, 5, 0));
+        assertThat(trashed.lifecycle().trashed().orElseThrow().keepMs()).isPositive();
+    }
+
+    @Test
+    void noSnapshotIsDeleted() {
+        assertThat(after(new SnapshotCommand.DeleteSnapshot(DB, 1, 0)).snapshots())
+                .extracting(Snapshot::state)
+                .containsExactly(Snapshot.State.READY);
+    }
+
+    @Test
+    void aNewerGrantGetsNoProjectOfTheOlderMap() {
+        MetaState secured = MetaFixtures.secured(4, true);
+        Security known =
+                secured.security()
+                        .orElseThrow()
+                        .grant("old", grant(Role.PROJECT_USER, "a"), false, 0)
+                        .grant("key", grant(Role.GATEWAY, "a"), false, 0);
+        Trust newest =
+                known.trust()
+                        .with("new", grant(Role.PROJECT_USER, "b"))
+                        .with("key", grant(Role.GATEWAY, "a", "b"));
+        MetaState next = rebuilt(secured.with(known), Optional.of(newest));
+        assertThat(next.security().orElseThrow().trust().grants())
+                .isEqualTo(known.trust().grants());
+    }
+
+    private static Grant grant(Role role, String... projects) {
+        return new Grant(role, "name", List.of(projects), List.of(), 0);
+    }
+}
