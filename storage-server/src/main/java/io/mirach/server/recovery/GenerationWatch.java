@@ -8,6 +8,7 @@ import io.mirach.protocol.Opcode;
 import io.mirach.server.admin.node.NodeAdmin;
 import io.mirach.server.cluster.StoredBytesSurvey;
 import io.mirach.server.metadata.MetaGeneration;
+import io.mirach.server.transport.GenerationNotice;
 import io.netty.buffer.Unpooled;
 import java.time.Duration;
 import java.util.Collection;
@@ -18,6 +19,8 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Finds out that the meta group was recovered, by asking other nodes which one they follow. Former
@@ -35,11 +38,14 @@ public final class GenerationWatch {
      */
     public record Followed(UUID metaGroupId, List<NodeInitRequest.MetaMember> members) {}
 
+    private static final Logger LOG = LoggerFactory.getLogger(GenerationWatch.class);
+
     private final UUID metaGroupId;
     private final Supplier<ClusterImage> topology;
     private final StoredBytesSurvey.Channel nodes;
     private volatile Optional<Followed> newer = Optional.empty();
     private volatile boolean hasAsked;
+    private volatile boolean shutOut;
     private int turn;
 
     /**
@@ -54,7 +60,7 @@ public final class GenerationWatch {
 
     /** Whether this node may act as a member of its meta group. */
     public boolean isCurrent() {
-        return hasAsked && newer.isEmpty();
+        return hasAsked && !shutOut && newer.isEmpty();
     }
 
     /** The meta group that has taken the place of this node's. */
@@ -103,20 +109,23 @@ public final class GenerationWatch {
 
     private CompletableFuture<?> ask(Collection<String> addresses) {
         return CompletableFuture.allOf(
-                addresses.stream()
-                        .map(
-                                address ->
-                                        nodes.request(
-                                                        address,
-                                                        Opcode.META_FOLLOWED,
-                                                        Unpooled.EMPTY_BUFFER,
-                                                        INTERVAL)
-                                                .thenAccept(
-                                                        body ->
-                                                                heard(
-                                                                        JsonBody.decode(
-                                                                                body,
-                                                                                Followed.class))))
-                        .toArray(CompletableFuture[]::new));
+                addresses.stream().map(this::ask).toArray(CompletableFuture[]::new));
+    }
+
+    private CompletableFuture<?> ask(String address) {
+        return nodes.request(address, Opcode.META_FOLLOWED, Unpooled.EMPTY_BUFFER, INTERVAL)
+                .thenAccept(body -> heard(JsonBody.decode(body, Followed.class)))
+                .whenComplete(
+                        (done, failure) ->
+                                Optional.ofNullable(failure)
+                                        .flatMap(GenerationNotice::in)
+                                        .ifPresent(this::refusedBy));
+    }
+
+    private void refusedBy(long generation) {
+        if (!shutOut && generation > MetaGeneration.of(metaGroupId)) {
+            shutOut = true;
+            LOG.error("The meta group was recovered, and the cluster refuses this node's key");
+        }
     }
 }

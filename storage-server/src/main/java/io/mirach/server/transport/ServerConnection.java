@@ -235,7 +235,8 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
         }
         Optional<MirachException> refusal = refusalOf(theirs);
         if (refusal.isPresent()) {
-            refuseAndClose(frame, charge, refusal.get());
+            refuseAndClose(
+                    frame, charge, GenerationNotice.added(refusal.get(), routes.hello(), theirs));
             return;
         }
         Hello ours = routes.hello();

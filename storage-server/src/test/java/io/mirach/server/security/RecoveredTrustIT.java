@@ -14,6 +14,9 @@ import io.mirach.admin.ClusterRecoveryView;
 import io.mirach.admin.CreateVolumeRequest;
 import io.mirach.admin.StatusView;
 import io.mirach.client.MirachClient;
+import io.mirach.client.transport.EventLoops;
+import io.mirach.client.transport.NodeConnections;
+import io.mirach.client.transport.TransportConfig;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Volume;
@@ -27,6 +30,7 @@ import io.mirach.raft.ratis.disk.ReplicaFiles;
 import io.mirach.server.InProcessCluster;
 import io.mirach.server.metadata.MetaGeneration;
 import io.mirach.server.metadata.MetaRebuild;
+import io.mirach.server.recovery.GenerationWatch;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.Keyring;
 import java.io.IOException;
@@ -128,7 +132,33 @@ class RecoveredTrustIT {
                     .isEqualTo(7);
             assertThat(cluster.atSocket(0).audit().flatMap(List::stream))
                     .anyMatch(record -> record.event().action().equals("recover"));
+            requireShutOutWithRevokedKey(cluster, topology);
             assertThat(nodes.failures).isEmpty();
+        }
+    }
+
+    /** As a former member that was replaced: no node answers its question. */
+    private static void requireShutOutWithRevokedKey(ClosedCluster cluster, ClusterImage old) {
+        Credentials revoked = cluster.gateway("former");
+        cluster.access().revoke("gateway", "former", false);
+        try (EventLoops loops = EventLoops.start("former", 1);
+                NodeConnections links =
+                        new NodeConnections(
+                                loops,
+                                TransportConfig.DEFAULT.with(revoked),
+                                "former",
+                                Optional::empty)) {
+            GenerationWatch watch =
+                    new GenerationWatch(old.metaGroupId(), () -> old, links::request);
+            watch.start(false);
+            assertThat(watch.isCurrent()).isTrue();
+            await().atMost(SOON)
+                    .until(
+                            () -> {
+                                watch.tick(true, false);
+                                return !watch.isCurrent();
+                            });
+            assertThat(watch.newer()).isEmpty();
         }
     }
 
