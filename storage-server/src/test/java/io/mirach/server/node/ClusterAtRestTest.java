@@ -13,12 +13,15 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.Epoch;
 import io.mirach.model.Export;
+import io.mirach.model.Lifecycle;
 import io.mirach.model.NodeDuty;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Replica;
 import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.StorageNode;
+import io.mirach.model.Trashed;
+import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.model.trust.Caller;
 import io.mirach.protocol.JsonBody;
@@ -48,6 +51,7 @@ import io.mirach.server.metadata.AccessCommand;
 import io.mirach.server.metadata.DirectMetaLog;
 import io.mirach.server.metadata.GroupCommand;
 import io.mirach.server.metadata.MetaFixtures;
+import io.mirach.server.metadata.MetaRecovery;
 import io.mirach.server.metadata.NodeCommand;
 import io.mirach.server.metadata.SnapshotCommand;
 import io.mirach.server.metadata.VolumeCommand;
@@ -368,6 +372,43 @@ class ClusterAtRestTest {
         }
         assertThat(log.logged).isEmpty();
         assertThat(groupOrders).isEmpty();
+    }
+
+    @Test
+    void afterARecoveryOfTheMetaGroupNothingIsDeletedUntilAllIsChecked() {
+        Leader leader = new Leader();
+        leader.leadership.roleChanged(new RoleChange(1, true, Optional.of(MetaFixtures.dir(1))));
+        image().placementGroups().keySet().forEach(g -> log.log(new GroupCommand.ActivateGroup(g)));
+        recover(new PlacementGroupId(3));
+        // It has replicas that the map does not name. The groups hold a volume that the map lacks.
+        log.log(new NodeCommand.AddNode(MetaFixtures.node(4), List.of())).orThrow();
+        assertThat(planned(leader, image(), false, Optional.empty()))
+                .doesNotHaveAnyElementsOfTypes(GroupStep.RemoveReplica.class);
+        assertThat(groupOrders).isEmpty();
+
+        log.log(MetaFixtures.create("vm1")).orThrow();
+        Volume expired =
+                image().volumes()
+                        .get(VM1)
+                        .inState(Volume.State.AVAILABLE)
+                        .with(Lifecycle.NEW.with(Optional.of(new Trashed(1, 2))));
+        ClusterImage trashed = image().with(image().volumes().with(expired));
+        assertThat(planned(leader, trashed, true, Optional.empty()))
+                .doesNotHaveAnyElementsOfTypes(
+                        GroupStep.RemoveReplica.class, VolumeStep.PurgeVolume.class);
+        assertThat(planned(leader, trashed, true, Optional.of(begunAtMs)))
+                .hasAtLeastOneElementOfType(GroupStep.RemoveReplica.class)
+                .hasAtLeastOneElementOfType(VolumeStep.PurgeVolume.class);
+    }
+
+    private List<Step> planned(
+            Leader leader, ClusterImage image, boolean stockTaken, Optional<Long> checkedAtMs) {
+        passedMs += 1000;
+        image.nodes().values().forEach(node -> leader.hear(Opcode.HEARTBEAT, heartbeat(node)));
+        return leader.leadership.plan(
+                image,
+                Optional.of(
+                        new MetaRecovery("node-1", begunAtMs, stockTaken, checkedAtMs, Map.of())));
     }
 
     private void duty(String node, NodeDuty duty) {
