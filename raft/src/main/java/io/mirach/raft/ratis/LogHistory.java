@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 final class LogHistory {
     private static final Logger LOG = LoggerFactory.getLogger(LogHistory.class);
     private static final int MAX_TERMS = 256;
-    // Finding an author may load a segment.
+    // Finding an author may read from the disk.
     private static final int TERMS_WITH_AUTHOR = 4;
     // Changes of members have no author.
     private static final int ENTRIES_SEARCHED = 8;

@@ -23,7 +23,7 @@ public final class EntryCache implements AutoCloseable {
     // Ratis tells a segment nothing about its log but the storage.
     private static final Map<RaftStorage, EntryCache> LOGS = new ConcurrentHashMap<>();
 
-    /** The owner of the log. Its methods take no locks. */
+    /** The owner of the log. Of its methods, only {@link #has} takes a lock. */
     public interface Replica {
         boolean leads();
 
@@ -32,15 +32,17 @@ public final class EntryCache implements AutoCloseable {
 
         long applied();
 
+        boolean has(TermIndex entry);
+
         /** Lets go of an entry that is still to be applied. */
         void forget(TermIndex entry);
     }
 
     private final Budget budget;
+    private volatile @Nullable Replica replica;
     // All below is guarded by this.
     private final Budget.Account account;
     private final Map<Long, LogEntryProto> entries = new LinkedHashMap<>();
-    private @Nullable Replica replica;
     private long lastIndex = -1;
     // Only a flush beyond the end of a cut shows that the entries in its place are written.
     private long cutFrom = Long.MAX_VALUE;
@@ -82,6 +84,12 @@ public final class EntryCache implements AutoCloseable {
     public synchronized @Nullable LogEntryProto get(TermIndex position) {
         LogEntryProto entry = entries.get(position.getIndex());
         return entry != null && entry.getTerm() == position.getTerm() ? entry : null;
+    }
+
+    /** Whether the entry was purged or cut. Waits for the log's lock. */
+    public boolean hasLeftTheLog(TermIndex position) {
+        Replica owner = replica;
+        return owner != null && !owner.has(position);
     }
 
     /** These entries leave the log; others may take their indexes. */

@@ -24,6 +24,11 @@ public record CachingReplica(RaftServer.Division division) implements EntryCache
         return division.getStateMachine().getLastAppliedTermIndex().getIndex();
     }
 
+    @Override
+    public boolean has(TermIndex entry) {
+        return division.getRaftLog().contains(entry);
+    }
+
     /** Ratis makes a new transaction when it applies the entry. */
     @Override
     public void forget(TermIndex entry) {

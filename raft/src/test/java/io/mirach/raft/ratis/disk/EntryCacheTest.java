@@ -24,6 +24,7 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.LogEntryHeader;
+import org.apache.ratis.server.raftlog.segmented.BegunRead;
 import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
@@ -80,6 +81,11 @@ class EntryCacheTest {
         }
 
         @Override
+        public boolean has(TermIndex entry) {
+            return log.contains(entry);
+        }
+
+        @Override
         public void forget(TermIndex entry) {
             forgotten.add(entry.getIndex());
         }
@@ -96,6 +102,7 @@ class EntryCacheTest {
         storage.initialize();
         RaftProperties properties = new RaftProperties();
         RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SizeInBytes.valueOf(20_000));
+        RaftServerConfigKeys.Log.setPurgeGap(properties, 1);
         Replica replica = new Replica();
         cache = new EntryCache(budget);
         cache.attach(storage, replica);
@@ -222,6 +229,25 @@ class EntryCacheTest {
             append(100);
         }
         settle();
+    }
+
+    @Test
+    void entryThatLeavesTheLogUnderItsReaderIsMissingAndNotDamaged() throws Exception {
+        append(120);
+        settle();
+        var purged = BegunRead.of(log, 0);
+        var renamed = BegunRead.of(log, 100);
+        var cut = BegunRead.of(log, 101);
+
+        log.purge(60).join();
+        term++;
+        expected.subList(101, 120).clear();
+        append(30);
+        settle();
+
+        assertThat(renamed.call()).isEqualTo(expected.get(100));
+        assertThat(purged.call()).isNull();
+        assertThat(cut.call()).isNull();
     }
 
     @Test

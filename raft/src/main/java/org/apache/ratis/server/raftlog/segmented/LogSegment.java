@@ -235,8 +235,11 @@ public final class LogSegment {
         return cache.get(position);
     }
 
-    /** Reads one entry from the file, and does not keep it. */
-    LogEntryProto loadCache(LogRecord place) throws RaftLogIOException {
+    /**
+     * Reads one entry from the file, and does not keep it. Null if it has left the log meanwhile,
+     * as for a later reader: a failure would end the replica that was applying it.
+     */
+    @Nullable LogEntryProto loadCache(LogRecord place) throws RaftLogIOException {
         for (int name = nameLastFound; ; name++) {
             File file = names.get(name).getFile(storage);
             try {
@@ -245,9 +248,13 @@ public final class LogSegment {
                 nameLastFound = name;
                 return entry;
             } catch (IOException e) {
-                if (!(e instanceof FileNotFoundException) || name == names.size() - 1) {
-                    throw new RaftLogIOException("cannot read entry " + place.position, e);
+                if (e instanceof FileNotFoundException && name < names.size() - 1) {
+                    continue;
                 }
+                if (cache.hasLeftTheLog(place.position)) {
+                    return null;
+                }
+                throw new RaftLogIOException("cannot read entry " + place.position, e);
             }
         }
     }
