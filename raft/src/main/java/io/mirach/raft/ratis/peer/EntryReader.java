@@ -54,7 +54,7 @@ final class EntryReader {
     /**
      * @param goOn whether there is time to read one more
      * @param applied where a follower can go on after a backfill
-     * @return as many entries from {@code first} on as can be read now, and fit
+     * @return the entries from {@code first} on that can be read now, and are likely to fit
      */
     List<LogEntryProto> read(long first, BooleanSupplier goOn, TermIndex applied) {
         if (first == failingIndex && nanoTime.getAsLong() - triedNanos < PAUSE_NANOS) {
@@ -81,6 +81,9 @@ final class EntryReader {
                 break;
             }
             entries.add(entry);
+            if (bytes + entry.getSerializedSize() > maxBytes) {
+                break; // Another of this size would be read from its file in vain.
+            }
         }
         return entries;
     }

@@ -62,6 +62,13 @@ class EntryReaderTest {
     }
 
     @Test
+    void entriesOfOneSizeAreReadOnce() {
+        assertThat(read(1)).hasSize(3);
+        assertThat(read(4)).hasSize(3);
+        assertThat(reads).isEqualTo(6);
+    }
+
+    @Test
     void whatWasReadBeforeAFailureIsSentAndTheRestOnceItCanBeRead() {
         unreadable.add(2L);
         assertThat(read(1)).containsExactly(1L);
@@ -81,7 +88,6 @@ class EntryReaderTest {
             pass(Duration.ofMillis(100));
         }
         assertThat(read(7)).isEmpty();
-        // A read may cost a whole segment.
         assertThat(reads).isLessThanOrEqualTo(11);
         assertThat(reader.behindUnreadable(7)).contains(APPLIED);
         assertThat(reader.behindUnreadable(20)).isEmpty();
