@@ -1,0 +1,84 @@
+package io.mirach.raft.ratis.peer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mirach.raft.PeerConnections;
+import io.mirach.raft.RaftMemory;
+import io.netty.bootstrap.Bootstrap;
+import io.netty.channel.ChannelFactory;
+import io.netty.channel.embedded.EmbeddedChannel;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** How much a link lets wait for its socket; on a channel in memory, whose clock stands. */
+class PeerLinkTest {
+    private static final int PIECE_BYTES = 16 << 10;
+
+    private final RaftMemory memory = new RaftMemory(1 << 30, 64 << 20);
+    private final EmbeddedChannel channel = new EmbeddedChannel();
+
+    @AfterEach
+    void close() {
+        channel.finishAndReleaseAll();
+    }
+
+    private PeerLink connect() {
+        channel.freezeTime();
+        channel.deregister();
+        channel.runPendingTasks();
+        ChannelFactory<EmbeddedChannel> factory = () -> channel;
+        PeerSettings settings =
+                new PeerSettings(
+                        UUID.randomUUID(),
+                        null,
+                        1 << 20,
+                        0,
+                        null,
+                        null,
+                        PeerConnections.PLAIN,
+                        memory);
+        PeerLink link =
+                new PeerLink(
+                        settings,
+                        UUID.randomUUID(),
+                        HostPort.parse("127.0.0.1:1"),
+                        channel.eventLoop(),
+                        new Bootstrap().channelFactory(factory).disableResolver());
+        link.history(PeerFrame.PADDING);
+        channel.runPendingTasks();
+        // As an older release greets: no probe waits for an answer.
+        channel.writeInbound(
+                PeerFrame.text(channel.alloc(), PeerFrame.WELCOME, PeerFrame.VERSION, ""));
+        return link;
+    }
+
+    private int bytesUntilFull(PeerLink link) {
+        int bytes = 0;
+        while (link.isWritable()) {
+            channel.write(channel.alloc().heapBuffer().writeZero(PIECE_BYTES));
+            bytes += PIECE_BYTES;
+        }
+        channel.flush();
+        return bytes;
+    }
+
+    private void openReplicas(int count) {
+        for (int i = 0; i < count; i++) {
+            memory.entries().open();
+        }
+        channel.advanceTimeBy(1, TimeUnit.SECONDS);
+        channel.runPendingTasks();
+    }
+
+    @Test
+    void lessMayWaitTheMoreReplicasTheNodeHas() {
+        PeerLink link = connect();
+        assertThat(bytesUntilFull(link)).isEqualTo(2 << 20);
+        openReplicas(16);
+        assertThat(bytesUntilFull(link)).isEqualTo(256 << 10);
+        openReplicas(1000);
+        assertThat(bytesUntilFull(link)).isEqualTo(64 << 10);
+    }
+}
