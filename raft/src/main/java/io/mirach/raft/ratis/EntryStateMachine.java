@@ -33,7 +33,6 @@ import org.apache.ratis.protocol.exceptions.StateMachineException;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
-import org.apache.ratis.server.storage.FileInfo;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.statemachine.TransactionContext;
@@ -103,7 +102,7 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
     // No entry is being applied while the state is replaced.
     private final Object applyLock = new Object();
     private final Object checkpointLock = new Object();
-    private final Object durableLock = new Object();
+    private final DurablePosition durable;
     private boolean closed; // Guarded by checkpointLock.
     private volatile Path logDirectory;
     private volatile Optional<UncachedWrites> uncached = Optional.empty();
@@ -111,7 +110,6 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
     private boolean installing;
     private volatile boolean mixed; // Written under applyLock.
     private volatile TermIndex applied;
-    private volatile TermIndex durable;
     private volatile long entryBytes; // Written by the updater thread only.
     private volatile long applyingSinceNanos = NOT_APPLYING; // Likewise.
     private volatile long entryBytesAtCheckpoint;
@@ -122,7 +120,7 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
         this.listener = listener;
         this.mixed = stateMachine.isMixed();
         this.applied = termIndex(stateMachine.appliedPosition());
-        this.durable = termIndex(stateMachine.durablePosition());
+        this.durable = new DurablePosition(stateMachine.durablePosition());
     }
 
     private static TermIndex termIndex(LogPosition position) {
@@ -326,24 +324,14 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
         synchronized (checkpointLock) {
             if (!closed) {
                 entryBytesAtCheckpoint = entryBytes;
-                isDurable(stateMachine.checkpoint());
+                durable.raise(stateMachine.checkpoint());
             }
             return durable();
         }
     }
 
-    /** Checkpoints and the installation of a state may end in any order. */
-    private void isDurable(LogPosition position) {
-        synchronized (durableLock) {
-            if (position.index() > durable.getIndex()) {
-                durable = termIndex(position);
-            }
-        }
-    }
-
     LogPosition durable() {
-        TermIndex now = durable;
-        return new LogPosition(now.getTerm(), now.getIndex());
+        return durable.get();
     }
 
     LogPosition applied() {
@@ -359,21 +347,7 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
 
     @Override
     public SnapshotInfo getLatestSnapshot() {
-        TermIndex now = durable;
-        return now.getIndex() < 0 ? null : new DurableState(now);
-    }
-
-    /** A checkpoint has no files that Ratis could send. */
-    private record DurableState(TermIndex termIndex) implements SnapshotInfo {
-        @Override
-        public TermIndex getTermIndex() {
-            return termIndex;
-        }
-
-        @Override
-        public List<FileInfo> getFiles() {
-            return List.of();
-        }
+        return durable.asSnapshot();
     }
 
     @Override
@@ -421,7 +395,7 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
             synchronized (applyLock) {
                 stateMachine.install();
                 applied = termIndex(stateMachine.appliedPosition());
-                isDurable(stateMachine.durablePosition());
+                durable.raise(stateMachine.durablePosition());
             }
         } catch (Throwable t) {
             listener.failed("An imported state could not be installed", t);

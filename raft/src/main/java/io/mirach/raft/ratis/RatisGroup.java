@@ -5,8 +5,6 @@ import io.mirach.raft.LogPosition;
 import io.mirach.raft.Peer;
 import io.mirach.raft.RaftGroupMembers;
 import io.mirach.raft.RaftHostConfig;
-import io.mirach.raft.RefusedException;
-import io.mirach.raft.RefusedException.Reason;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.raft.ReplicatedLog;
 import io.mirach.raft.ReplicatedStateMachine;
@@ -27,13 +25,9 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftPeerId;
-import org.apache.ratis.protocol.exceptions.NotLeaderException;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.impl.CachingReplica;
 import org.apache.ratis.server.impl.JointMembers;
@@ -47,11 +41,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param <R> the reply type of the state machine
  */
-final class RatisGroup<R>
-        implements ReplicatedLog<R>,
-                LeaseSubject,
-                EntryStateMachine.Listener,
-                Proposer.EntryLog<R> {
+final class RatisGroup<R> implements ReplicatedLog<R>, LeaseSubject, EntryStateMachine.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(RatisGroup.class);
 
     /**
@@ -74,6 +64,7 @@ final class RatisGroup<R>
     private final ReplicatedStateMachine<R> userStateMachine;
     private final EntryStateMachine<R> stateMachine;
     private final GroupThread executor;
+    private final LeaderOrders<R> orders;
     private final Proposer<R> proposer;
     private final ReplicaView view;
     private final Checkpoints checkpoints;
@@ -111,6 +102,7 @@ final class RatisGroup<R>
         this.entries = new EntryCache(config.memory().entries());
         this.checkpoints =
                 new Checkpoints(stateMachine, view, config, host.checkpoints(), this::failed);
+        this.orders = new LeaderOrders<>(this, config, executor, timer);
         this.proposer =
                 new Proposer<>(
                         new Proposer.Limits(
@@ -121,7 +113,7 @@ final class RatisGroup<R>
                                 config.maxQueuedBytes(),
                                 config.memory().proposals()),
                         executor,
-                        this,
+                        orders,
                         this::leaderHint,
                         times);
     }
@@ -179,91 +171,32 @@ final class RatisGroup<R>
 
     @Override
     public CompletableFuture<Void> transferLeadership(UUID peer) {
-        if (closing) {
-            return CompletableFuture.failedFuture(proposer.refused(Reason.NO_SUCH_GROUP));
-        }
-        return offThread(
-                () ->
-                        transferred(
-                                calls.transferLeadership(
-                                        peer, host.config().electionTimeoutMax().multipliedBy(2))));
-    }
-
-    private CompletableFuture<Void> transferred(CompletableFuture<RaftClientReply> replied) {
-        return replied.handle(RatisCalls::failure)
-                .thenCompose(
-                        failure ->
-                                failure == null
-                                        ? CompletableFuture.completedFuture(null)
-                                        : CompletableFuture.failedFuture(
-                                                failure instanceof NotLeaderException
-                                                        ? proposer.refused(Reason.NOT_LEADER)
-                                                        : failure));
+        return orders.transferLeadership(peer);
     }
 
     @Override
     public CompletableFuture<LogPosition> changeMembers(
             Set<UUID> expectedVoters, List<Peer> voters, List<Peer> learners) {
-        return offThread(
-                () ->
-                        leads()
-                                ? new MemberChanges(
-                                                host.config().peerId(),
-                                                division,
-                                                view,
-                                                calls.clientId(),
-                                                calls::nextCallId,
-                                                executor)
-                                        .change(expectedVoters, voters, learners)
-                                : CompletableFuture.failedFuture(
-                                        proposer.refused(Reason.NOT_LEADER)));
+        return orders.changeMembers(expectedVoters, voters, learners);
     }
 
-    /** Such calls wait for Ratis's lock or its executor, which the caller may be on. */
-    private <T> CompletableFuture<T> offThread(Supplier<CompletableFuture<T>> call) {
-        try {
-            return CompletableFuture.supplyAsync(call, executor).thenCompose(Function.identity());
-        } catch (RejectedExecutionException e) {
-            return CompletableFuture.failedFuture(proposer.refused(Reason.NO_SUCH_GROUP));
-        }
+    // ---- For its orders ----
+
+    RatisCalls calls() {
+        return calls;
     }
 
-    // ---- Proposer.EntryLog, on the propose thread or that of a caller ----
-
-    @Override
-    public void append(EntryBatch<R> batch) {
-        timer.appending(batch);
-        calls.append(new EntryMessage(batch))
-                .whenComplete(
-                        (reply, thrown) -> {
-                            // Applied batches are complete already: their replies never pass
-                            // through Ratis.
-                            if (!batch.isCompleted()) {
-                                Throwable failure = RatisCalls.failure(reply, thrown);
-                                offLock(() -> batch.failed(refused(failure), failure));
-                            }
-                        });
+    boolean isClosing() {
+        return closing;
     }
 
     /** Ratis fails requests while it holds the division's lock; callers must not run under it. */
-    private void offLock(Runnable task) {
+    void offLock(Runnable task) {
         try {
             executor.execute(task);
         } catch (RejectedExecutionException e) {
             task.run();
         }
-    }
-
-    private RefusedException refused(Throwable failure) {
-        Optional<Reason> reason = RatisCalls.reason(failure);
-        if (reason.isPresent()) {
-            return proposer.refused(reason.get());
-        }
-        if (closing) {
-            return proposer.refused(Reason.NO_SUCH_GROUP);
-        }
-        LOG.warn("An entry of {} was not appended: {}", groupId, String.valueOf(failure));
-        return proposer.refused(Reason.NOT_READY);
     }
 
     // ---- LeaseSubject ----
@@ -387,7 +320,6 @@ final class RatisGroup<R>
 
     @Override
     public void applied(long index) {
-
         if (abandoned) {
             return;
         }
