@@ -44,7 +44,14 @@ public final class NamespaceNetwork implements Network {
         try {
             Shell.run("ip", "netns", "add", probe);
             try {
-                Shell.run("ip", "netns", "exec", probe, "ip", "link", "set", "lo", "up");
+                Shell.run(
+                        "nsenter",
+                        "--net=/var/run/netns/" + probe,
+                        "ip",
+                        "link",
+                        "set",
+                        "lo",
+                        "up");
             } finally {
                 Shell.run("ip", "netns", "del", probe);
             }
@@ -162,7 +169,8 @@ public final class NamespaceNetwork implements Network {
 
     @Override
     public List<String> commandPrefix(int node) {
-        return List.of("ip", "netns", "exec", namespace(node));
+        // Not "ip netns exec": its mount namespace may hide a disk that is mounted later.
+        return List.of("nsenter", "--net=/var/run/netns/" + namespace(node));
     }
 
     @Override
