@@ -147,7 +147,12 @@ public final class ChunkService implements AutoCloseable {
                                 .thenApply(blocks -> ReadReplyCodec.encode(blocks, allocator)));
         handlers.put(
                 Opcode.LIST_VOLUMES,
-                RequestHandler.ofJson(HeldVolumes.Query.class, (caller, query) -> volumes(query)));
+                (caller, body) ->
+                        answer(
+                                        body,
+                                        json -> JsonBody.decode(json, HeldVolumes.Query.class),
+                                        this::volumes)
+                                .thenApply(held -> JsonBody.encode(held, allocator)));
         handlers.put(
                 Opcode.GROUP_ORDER,
                 (caller, body) ->

@@ -73,7 +73,10 @@ public final class RecoveryAdmin {
                     && report.filter(r -> r.status().role() != ReplicaStatus.Role.LOST)
                             .filter(r -> r.damage().beyondRepair().isEmpty())
                             // After a restart without a leader, all that it has may be in its log.
-                            .filter(r -> applied() >= 0 || r.status().logStartIndex() == 0)
+                            .filter(
+                                    r ->
+                                            applied() >= 0
+                                                    || (!mixed && r.status().logStartIndex() == 0))
                             .isPresent();
         }
 
