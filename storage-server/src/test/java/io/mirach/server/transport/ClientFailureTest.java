@@ -54,7 +54,10 @@ class ClientFailureTest extends ClientOnFakeCluster {
         cluster.leaders.put(FIRST_PG, 2);
         cluster.fault =
                 (node, opcode, body, real) -> {
-                    asked.incrementAndGet();
+                    // Renewals and questions for the map come at any time.
+                    if (opcode == Opcode.WRITE) {
+                        asked.incrementAndGet();
+                    }
                     return real.handle(Caller.anyone(""), body);
                 };
         join(List.of(volume.write(0, random(new Random(0), 4096))));
