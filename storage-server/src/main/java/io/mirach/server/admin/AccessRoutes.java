@@ -2,25 +2,35 @@ package io.mirach.server.admin;
 
 import static io.mirach.server.admin.http.HttpMessages.body;
 
-import io.javalin.http.HandlerType;
+import io.javalin.http.Context;
 import io.mirach.admin.Routes;
+import io.mirach.admin.access.AccessView;
+import io.mirach.admin.access.AuditHeadsView;
+import io.mirach.admin.access.AuthorityView;
 import io.mirach.admin.access.ClientRequest;
+import io.mirach.admin.access.ClientView;
+import io.mirach.admin.access.CodeView;
 import io.mirach.admin.access.EnterRequest;
 import io.mirach.admin.access.ForceRequest;
 import io.mirach.admin.access.FoundRequest;
+import io.mirach.admin.access.FoundingView;
 import io.mirach.admin.access.GrantRequest;
 import io.mirach.admin.access.JoinRequest;
+import io.mirach.admin.access.JoinView;
 import io.mirach.admin.access.NodeJoinRequest;
 import io.mirach.admin.access.RotateRequest;
+import io.mirach.admin.access.SecurityView;
+import io.mirach.admin.access.TokenView;
+import io.mirach.model.trust.AuditRecord;
 import io.mirach.model.trust.Permission;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.admin.access.GrantAdmin;
 import io.mirach.server.admin.http.ApiCallers;
-import io.mirach.server.admin.http.HttpMessages;
 import io.mirach.server.admin.http.Paging;
 import io.mirach.server.admin.http.Parameter;
 import io.mirach.server.admin.http.Query;
+import java.util.Optional;
 
 /** The admin API's routes about keys, tokens, the CA and the audit log. */
 final class AccessRoutes {
@@ -28,121 +38,175 @@ final class AccessRoutes {
 
     private AccessRoutes() {}
 
-    static void add(ApiRoutes routes, ClusterFormation formation) {
-        joining(routes, formation);
-        routes.postAtLeader(
-                Routes.CLUSTER_SECURE,
-                Permission.AT_THE_NODE,
-                (admin, request) -> {
-                    body(request, ForceRequest.class);
-                    return admin.closingAdmin().secure();
-                });
-        routes.post(
-                Routes.CLUSTER_CLOSE,
-                Permission.CLOSE,
-                (admin, request) ->
-                        admin.closingAdmin()
-                                .close(body(request, ForceRequest.class).force().orElse(false)));
-        routes.post(
-                Routes.CLUSTER_REOPEN,
-                Permission.AT_THE_NODE,
-                (admin, request) -> {
-                    body(request, ForceRequest.class);
-                    return admin.closingAdmin().reopen();
-                });
-        routes.post(
-                Routes.CODES,
-                Permission.GRANT,
-                (admin, request) -> admin.grantAdmin().invite(body(request, GrantRequest.class)));
-        routes.post(
-                Routes.TOKENS,
-                Permission.GRANT,
-                (admin, request) ->
-                        admin.grantAdmin().createToken(body(request, GrantRequest.class)));
-        routes.post(
-                Routes.CLIENTS,
-                Permission.GRANT,
-                (admin, request) ->
-                        admin.grantAdmin().certifyClient(body(request, ClientRequest.class)));
-        routes.delete(
-                Routes.OWN_TOKEN,
-                Permission.LOG_OUT,
-                (admin, request) -> admin.grantAdmin().logOut());
-        routes.list(
-                Routes.ACCESS,
-                Permission.SEE_ACCESS,
-                (admin, request) ->
-                        Paging.byName(request, admin.grantAdmin().all(), GrantAdmin::place));
-        routes.delete(
-                Routes.ACCESS_OF,
-                Permission.GRANT,
-                (admin, request) ->
-                        admin.grantAdmin()
-                                .revoke(
-                                        request.pathParam("kind"),
-                                        request.pathParam("name"),
-                                        Query.of(request).isSet(Parameter.FORCE)),
-                Parameter.FORCE);
-        routes.get(
-                Routes.CA, Permission.LOCATE, (admin, request) -> admin.grantAdmin().authority());
-        routes.post(
-                Routes.CA,
-                Permission.GRANT,
-                (admin, request) -> admin.grantAdmin().rotate(body(request, RotateRequest.class)));
-        routes.list(
-                Routes.AUDIT,
-                Permission.SEE_AUDIT,
-                (admin, request) -> admin.auditAdmin().records(new Paging(request)));
-        routes.get(
-                Routes.AUDIT_HEADS,
-                Permission.VERIFY_AUDIT,
-                (admin, request) -> admin.auditAdmin().heads());
+    static void add(ApiRoutes routes) {
+        joining(routes);
+        closing(routes);
+        grants(routes);
+    }
+
+    private static void closing(ApiRoutes routes) {
+        routes.post(Routes.CLUSTER_SECURE, Permission.AT_THE_NODE)
+                .named("secureCluster", "Give an open cluster a CA and keys")
+                .details("Only the meta leader takes this.")
+                .body(ForceRequest.class)
+                .answersHereOrOnLeader(
+                        SecurityView.class,
+                        (node, request) -> refuseUnlessLeading(node.member().admin()),
+                        (admin, request) -> {
+                            body(request, ForceRequest.class);
+                            return admin.closingAdmin().secure();
+                        });
+        routes.post(Routes.CLUSTER_CLOSE, Permission.CLOSE)
+                .named("closeCluster", "Refuse callers without a credential from now on")
+                .body(ForceRequest.class)
+                .answers(
+                        SecurityView.class,
+                        (admin, request) ->
+                                admin.closingAdmin()
+                                        .close(
+                                                body(request, ForceRequest.class)
+                                                        .force()
+                                                        .orElse(false)));
+        routes.post(Routes.CLUSTER_REOPEN, Permission.AT_THE_NODE)
+                .named("reopenCluster", "Serve callers without a credential again")
+                .body(ForceRequest.class)
+                .answers(
+                        SecurityView.class,
+                        (admin, request) -> {
+                            body(request, ForceRequest.class);
+                            return admin.closingAdmin().reopen();
+                        });
+    }
+
+    private static void grants(ApiRoutes routes) {
+        routes.post(Routes.CODES, Permission.GRANT)
+                .named("createCode", "Make a one-time code for a user, node or gateway")
+                .body(GrantRequest.class)
+                .answers(
+                        CodeView.class,
+                        (admin, request) ->
+                                admin.grantAdmin().invite(body(request, GrantRequest.class)));
+        routes.post(Routes.TOKENS, Permission.GRANT)
+                .named("createToken", "Create a token")
+                .body(GrantRequest.class)
+                .answers(
+                        TokenView.class,
+                        (admin, request) ->
+                                admin.grantAdmin().createToken(body(request, GrantRequest.class)));
+        routes.post(Routes.CLIENTS, Permission.GRANT)
+                .named("certifyClient", "Issue the certificate of an NBD client")
+                .body(ClientRequest.class)
+                .answers(
+                        ClientView.class,
+                        (admin, request) ->
+                                admin.grantAdmin()
+                                        .certifyClient(body(request, ClientRequest.class)));
+        routes.delete(Routes.OWN_TOKEN, Permission.LOG_OUT)
+                .named("revokeOwnToken", "Revoke the caller's token")
+                .does((admin, request) -> admin.grantAdmin().logOut());
+        routes.get(Routes.ACCESS, Permission.SEE_ACCESS)
+                .named("listAccess", "List keys, tokens and unused codes")
+                .paged()
+                .lists(
+                        AccessView.class,
+                        (admin, request) ->
+                                Paging.byName(
+                                        request, admin.grantAdmin().all(), GrantAdmin::place));
+        routes.delete(Routes.ACCESS_OF, Permission.GRANT)
+                .named("revokeAccess", "Revoke keys, tokens or codes")
+                .takes(Parameter.FORCE)
+                .does(
+                        (admin, request) ->
+                                admin.grantAdmin()
+                                        .revoke(
+                                                request.pathParam("kind"),
+                                                request.pathParam("name"),
+                                                Query.of(request).isSet(Parameter.FORCE)));
+        routes.get(Routes.CA, Permission.LOCATE)
+                .named("getAuthority", "Show the cluster's CA")
+                .answers(AuthorityView.class, (admin, request) -> admin.grantAdmin().authority());
+        routes.post(Routes.CA, Permission.GRANT)
+                .named("rotateAuthority", "Replace the cluster's CA")
+                .details("The answer's `warnings` say whom the new one locks out.")
+                .body(RotateRequest.class)
+                .answers(
+                        AuthorityView.class,
+                        (admin, request) ->
+                                admin.grantAdmin().rotate(body(request, RotateRequest.class)));
+        routes.get(Routes.AUDIT, Permission.SEE_AUDIT)
+                .named("listAuditRecords", "Read the audit log")
+                .paged()
+                .streams(
+                        AuditRecord.class,
+                        (admin, request) -> admin.auditAdmin().records(new Paging(request)));
+        routes.get(Routes.AUDIT_HEADS, Permission.VERIFY_AUDIT)
+                .named("getAuditHeads", "Show each meta group member's newest audit record")
+                .answers(AuditHeadsView.class, (admin, request) -> admin.auditAdmin().heads());
+    }
+
+    /** While nodes have no keys, the leader could not tell who has passed a request on. */
+    private static Optional<SecurityView> refuseUnlessLeading(ClusterAdmin admin) {
+        if (admin.leads()) {
+            return Optional.empty();
+        }
+        throw new MirachException(
+                        ErrorCode.NOT_LEADER, "this is done on the node that leads the meta group")
+                .withRemedy(
+                        admin.cluster()
+                                .metaLeader()
+                                .map(name -> "run it on " + name)
+                                .orElse("see 'mirach status'"));
+    }
+
+    private static JoinRequest joinOf(Context request) {
+        long length = request.req().getContentLengthLong();
+        if (length < 0 || length > MAX_JOIN_BYTES) {
+            throw new MirachException(
+                    ErrorCode.INVALID_ARGUMENT,
+                    "the body needs a length, of at most " + MAX_JOIN_BYTES + " bytes");
+        }
+        return body(request, JoinRequest.class);
     }
 
     /** Until a new cluster is formed, its first node answers what the meta leader does later. */
-    private static void joining(ApiRoutes routes, ClusterFormation formation) {
-        routes.here(
-                HandlerType.POST,
-                Routes.CLUSTER_FOUND,
-                Permission.AT_THE_NODE,
-                request ->
-                        HttpMessages.answer(
-                                request, formation.found(body(request, FoundRequest.class))));
-        routes.here(
-                HandlerType.POST,
-                Routes.NODE_JOIN,
-                Permission.AT_THE_NODE,
-                request ->
-                        HttpMessages.answer(
-                                request, formation.join(body(request, NodeJoinRequest.class))));
-        routes.here(
-                HandlerType.POST,
-                Routes.JOIN,
-                Permission.PUBLIC,
-                request -> {
-                    if (request.req().getContentLengthLong() < 0
-                            || request.req().getContentLengthLong() > MAX_JOIN_BYTES) {
-                        throw new MirachException(
-                                ErrorCode.INVALID_ARGUMENT,
-                                "the body needs a length, of at most " + MAX_JOIN_BYTES + " bytes");
-                    }
-                    JoinRequest join = body(request, JoinRequest.class);
-                    routes.hereOrOnLeader(
-                            request,
-                            formation.redeem(join),
-                            (admin, same) -> admin.grantAdmin().redeem(join));
-                });
-        routes.here(
-                HandlerType.POST,
-                Routes.JOIN_NODE,
-                Permission.ENTER,
-                request -> {
-                    EnterRequest enter = body(request, EnterRequest.class);
-                    String node = ApiCallers.of(request).name();
-                    routes.hereOrOnLeader(
-                            request,
-                            formation.enter(node, enter),
-                            (admin, same) -> admin.nodeAdmin().enter(node, enter));
-                });
+    private static void joining(ApiRoutes routes) {
+        routes.post(Routes.CLUSTER_FOUND, Permission.AT_THE_NODE)
+                .named("foundCluster", "Begin a closed cluster at this node")
+                .details("The answer has the codes for the other nodes.")
+                .body(FoundRequest.class)
+                .answersHere(
+                        FoundingView.class,
+                        (node, request) ->
+                                node.formation().found(body(request, FoundRequest.class)));
+        routes.post(Routes.NODE_JOIN, Permission.AT_THE_NODE)
+                .named("joinCluster", "Have this node join a closed cluster")
+                .body(NodeJoinRequest.class)
+                .answersHere(
+                        FoundingView.class,
+                        (node, request) ->
+                                node.formation().join(body(request, NodeJoinRequest.class)));
+        routes.post(Routes.JOIN, Permission.PUBLIC)
+                .named("redeemCode", "Redeem a code, to log in or to join")
+                .body(JoinRequest.class)
+                .answersHereOrOnLeader(
+                        JoinView.class,
+                        (node, request) -> node.formation().redeem(joinOf(request)),
+                        (admin, request) -> admin.grantAdmin().redeem(joinOf(request)));
+        routes.betweenNodes()
+                .post(Routes.JOIN_NODE, Permission.ENTER)
+                .named("enterCluster", "Make the calling node a member")
+                .body(EnterRequest.class)
+                .answersHereOrOnLeader(
+                        FoundingView.class,
+                        (node, request) ->
+                                node.formation()
+                                        .enter(
+                                                ApiCallers.of(request).name(),
+                                                body(request, EnterRequest.class)),
+                        (admin, request) ->
+                                admin.nodeAdmin()
+                                        .enter(
+                                                ApiCallers.of(request).name(),
+                                                body(request, EnterRequest.class)));
     }
 }

@@ -1,19 +1,9 @@
 package io.mirach.server.admin;
 
-import static io.mirach.server.admin.http.HttpMessages.answer;
-import static io.mirach.server.admin.http.HttpMessages.body;
-
 import io.javalin.Javalin;
 import io.javalin.config.JavalinConfig;
 import io.javalin.http.Context;
-import io.javalin.http.HandlerType;
-import io.mirach.admin.ClusterView;
-import io.mirach.admin.InitRequest;
-import io.mirach.admin.NodeInitRequest;
-import io.mirach.admin.Routes;
 import io.mirach.client.transport.NodeAddress;
-import io.mirach.metrics.Metrics;
-import io.mirach.model.trust.Permission;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.WebPageGuard;
 import io.mirach.server.admin.http.ApiCallers;
@@ -30,7 +20,6 @@ import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.EnumSet;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
@@ -54,10 +43,7 @@ public final class AdminServer implements AutoCloseable {
     public record Listening(
             NodeAddress address, Optional<Path> socket, Authenticator authenticator) {}
 
-    private final NodeControl node;
-    private final ClusterFormation formation;
-    private final Supplier<Optional<Membership>> membership;
-    private final NodeMetrics metrics;
+    private final ThisNode node;
     private final Listening listening;
     private final ApiCallers callers;
     private final WebPageGuard guard;
@@ -74,10 +60,7 @@ public final class AdminServer implements AutoCloseable {
         this.listening = listening;
         this.callers = new ApiCallers(listening.authenticator(), node.view().name(), places);
         this.guard = guard;
-        this.node = node;
-        this.formation = formation;
-        this.membership = membership;
-        this.metrics = metrics;
+        this.node = new ThisNode(node, formation, membership, metrics, callers);
         this.javalin = Javalin.create(this::configure);
     }
 
@@ -152,8 +135,8 @@ public final class AdminServer implements AutoCloseable {
                 servlets ->
                         servlets.addFilter(
                                 Exchange.filter(places), "/*", EnumSet.of(DispatcherType.REQUEST)));
-        ApiRoutes routes = new ApiRoutes(config, membership, callers);
-        add(routes);
+        ApiRoutes routes = ApiRoutes.all();
+        routes.install(config, node);
         ErrorAnswers.install(config, routes.table(), callers);
     }
 
@@ -165,62 +148,6 @@ public final class AdminServer implements AutoCloseable {
         if (refusal.isPresent()) {
             throw refusal.get();
         }
-    }
-
-    private void add(ApiRoutes routes) {
-        routes.here(
-                HandlerType.GET,
-                ApiCallers.HEALTH,
-                Permission.PUBLIC,
-                request -> request.result("ok\n"));
-        routes.here(
-                HandlerType.GET,
-                "/metrics",
-                Permission.OBSERVE,
-                request -> {
-                    Metrics.Page page = metrics.page(request.header("Accept"));
-                    request.contentType(page.contentType()).result(page.text());
-                });
-        routes.here(
-                HandlerType.GET,
-                Routes.NODE,
-                Permission.OBSERVE,
-                request -> answer(request, node.view()));
-        routes.here(
-                HandlerType.POST,
-                Routes.NODE_INIT,
-                Permission.REPLICATE,
-                request -> answer(request, node.initialise(body(request, NodeInitRequest.class))));
-        routes.here(
-                HandlerType.POST,
-                Routes.CLUSTER_INIT,
-                Permission.ADMINISTER,
-                request -> answer(request, formation.form(body(request, InitRequest.class))));
-        routes.here(
-                HandlerType.GET,
-                Routes.CLUSTER,
-                Permission.LOCATE,
-                request -> answer(request, cluster()));
-        ClusterRoutes.add(routes);
-        DiskRoutes.add(routes, node);
-        VolumeRoutes.add(routes);
-        SnapshotRoutes.add(routes);
-        AccessRoutes.add(routes, formation);
-    }
-
-    private ClusterView cluster() {
-        return membership
-                .get()
-                .map(member -> member.admin().cluster())
-                .orElseGet(
-                        () ->
-                                new ClusterView(
-                                        Optional.empty(),
-                                        false,
-                                        Optional.empty(),
-                                        0,
-                                        List.of(),
-                                        List.of()));
     }
 
     @Override

@@ -5,18 +5,27 @@ import static io.mirach.server.admin.http.HttpMessages.digest;
 import static io.mirach.server.admin.http.HttpMessages.nodeName;
 import static io.mirach.server.admin.http.HttpMessages.pg;
 
-import io.javalin.http.HandlerType;
 import io.mirach.admin.AddNodeRequest;
+import io.mirach.admin.AdviceView;
 import io.mirach.admin.ClusterRecoverRequest;
+import io.mirach.admin.ClusterRecoveryView;
+import io.mirach.admin.DfView;
 import io.mirach.admin.GatewayView;
+import io.mirach.admin.LossView;
 import io.mirach.admin.NodeDutyRequest;
 import io.mirach.admin.NodeSummary;
+import io.mirach.admin.PgView;
 import io.mirach.admin.RecoverRequest;
+import io.mirach.admin.RecoveryView;
 import io.mirach.admin.Routes;
 import io.mirach.admin.ScrubRequest;
+import io.mirach.admin.SpaceView;
+import io.mirach.admin.StatusView;
+import io.mirach.admin.UpgradeView;
+import io.mirach.admin.VerificationOrder;
+import io.mirach.admin.VerificationView;
 import io.mirach.model.trust.Permission;
 import io.mirach.server.admin.http.ApiCallers;
-import io.mirach.server.admin.http.HttpMessages;
 import io.mirach.server.admin.http.Paging;
 import io.mirach.server.admin.http.Parameter;
 import io.mirach.server.admin.http.Query;
@@ -26,141 +35,170 @@ final class ClusterRoutes {
     private ClusterRoutes() {}
 
     static void add(ApiRoutes routes) {
-        routes.get(
-                Routes.STATUS,
-                Permission.OBSERVE,
-                (admin, request) -> admin.statusAdmin().status());
-        routes.get(
-                Routes.DF,
-                Permission.OBSERVE,
-                (admin, request) -> admin.statusAdmin().observedReports().space().df());
-        routes.list(
-                Routes.SPACE,
-                Permission.OBSERVE,
-                (admin, request) -> admin.statusAdmin().space(new Paging(request)));
-        routes.list(
-                Routes.GATEWAYS,
-                Permission.SEE_VOLUMES,
-                (admin, request) ->
-                        Paging.byName(request, admin.gatewayAdmin().all(), GatewayView::name));
-        routes.delete(
-                Routes.GATEWAY,
-                Permission.ADMINISTER,
-                (admin, request) ->
-                        admin.gatewayAdmin()
-                                .remove(
-                                        nodeName(request),
-                                        Query.of(request).isSet(Parameter.FORCE)),
-                Parameter.FORCE);
-        routes.post(
-                Routes.CLUSTER_UPGRADE,
-                Permission.ADMINISTER,
-                (admin, request) -> admin.statusAdmin().raiseLevel());
+        routes.get(Routes.STATUS, Permission.OBSERVE)
+                .named("getStatus", "Show the cluster's health, with reasons and remedies")
+                .answers(StatusView.class, (admin, request) -> admin.statusAdmin().status());
+        routes.get(Routes.DF, Permission.OBSERVE)
+                .named("getFreeSpace", "Show the free space of each data dir")
+                .answers(
+                        DfView.class,
+                        (admin, request) -> admin.statusAdmin().observedReports().space().df());
+        routes.get(Routes.SPACE, Permission.OBSERVE)
+                .named("getSpaceUse", "Show what takes the space")
+                .paged()
+                .answers(
+                        SpaceView.class,
+                        (admin, request) -> admin.statusAdmin().space(new Paging(request)));
+        routes.about("Attachments")
+                .get(Routes.GATEWAYS, Permission.SEE_VOLUMES)
+                .named("listGateways", "List gateways")
+                .paged()
+                .lists(
+                        GatewayView.class,
+                        (admin, request) ->
+                                Paging.byName(
+                                        request, admin.gatewayAdmin().all(), GatewayView::name));
+        routes.about("Attachments")
+                .delete(Routes.GATEWAY, Permission.ADMINISTER)
+                .named("removeGateway", "Remove a gateway")
+                .details("One that is up or holds volumes needs `force`.")
+                .takes(Parameter.FORCE)
+                .does(
+                        (admin, request) ->
+                                admin.gatewayAdmin()
+                                        .remove(
+                                                nodeName(request),
+                                                Query.of(request).isSet(Parameter.FORCE)));
+        routes.post(Routes.CLUSTER_UPGRADE, Permission.ADMINISTER)
+                .named("upgradeCluster", "Raise the cluster's level")
+                .details("The field `upgrade` of the status shows the progress.")
+                .answers(UpgradeView.class, (admin, request) -> admin.statusAdmin().raiseLevel());
         recovery(routes);
-        nodes(routes);
-        placementGroups(routes);
+        nodes(routes.about("Nodes"));
+        placementGroups(routes.about("Placement groups"));
     }
 
     private static void recovery(ApiRoutes routes) {
-        routes.here(
-                HandlerType.GET,
-                Routes.CLUSTER_RECOVERY,
-                Permission.AT_THE_NODE,
-                request -> HttpMessages.answer(request, routes.member().recovery().look()));
-        routes.destroyHere(
-                Routes.CLUSTER_RECOVERY,
-                Permission.AT_THE_NODE,
-                request -> {
-                    body(request, ClusterRecoverRequest.class);
-                    HttpMessages.answer(
-                            request,
-                            routes.member()
+        routes.get(Routes.CLUSTER_RECOVERY, Permission.AT_THE_NODE)
+                .named("previewClusterRecovery", "Show what is left of the meta group")
+                .details("Fails as the recovery would.")
+                .answersHere(
+                        ClusterRecoveryView.class,
+                        (node, request) -> node.member().recovery().look());
+        routes.post(Routes.CLUSTER_RECOVERY, Permission.AT_THE_NODE)
+                .named("recoverCluster", "Recover the meta group from this node's replica")
+                .details("The node starts again.")
+                .body(ClusterRecoverRequest.class)
+                .destroys()
+                .answersHere(
+                        ClusterRecoveryView.class,
+                        (node, request) -> {
+                            body(request, ClusterRecoverRequest.class);
+                            return node.member()
                                     .recovery()
-                                    .recover(ApiCallers.of(request), ApiCallers.action(request)));
-                });
-        routes.delete(
-                Routes.CLUSTER_RECOVERY,
-                Permission.ADMINISTER,
-                (admin, request) -> admin.endRecovery());
+                                    .recover(ApiCallers.of(request), ApiCallers.action(request));
+                        });
+        routes.delete(Routes.CLUSTER_RECOVERY, Permission.ADMINISTER)
+                .named("finishClusterRecovery", "Declare that all is checked after a recovery")
+                .does((admin, request) -> admin.endRecovery());
     }
 
     private static void nodes(ApiRoutes routes) {
-        routes.list(
-                Routes.NODES,
-                Permission.OBSERVE,
-                (admin, request) ->
-                        Paging.byName(
-                                request,
-                                admin.statusAdmin().observedReports().nodes(),
-                                NodeSummary::name));
-        routes.get(
-                Routes.NODE_LOSS,
-                Permission.OBSERVE,
-                (admin, request) -> admin.nodeAdmin().loss(nodeName(request)));
-        routes.get(
-                Routes.ADVICE, Permission.OBSERVE, (admin, request) -> admin.nodeAdmin().advice());
-        routes.post(
-                Routes.NODES,
-                Permission.ADMINISTER,
-                (admin, request) -> admin.nodeAdmin().add(body(request, AddNodeRequest.class)));
-        routes.post(
-                Routes.NODE_DUTY,
-                Permission.MAINTAIN,
-                (admin, request) ->
-                        admin.nodeAdmin()
-                                .setDuty(nodeName(request), body(request, NodeDutyRequest.class)));
-        routes.delete(
-                Routes.NODE_OF_CLUSTER,
-                Permission.ADMINISTER,
-                (admin, request) -> admin.nodeAdmin().remove(nodeName(request)));
+        routes.get(Routes.NODES, Permission.OBSERVE)
+                .named("listNodes", "List nodes")
+                .paged()
+                .lists(
+                        NodeSummary.class,
+                        (admin, request) ->
+                                Paging.byName(
+                                        request,
+                                        admin.statusAdmin().observedReports().nodes(),
+                                        NodeSummary::name));
+        routes.get(Routes.NODE_LOSS, Permission.OBSERVE)
+                .named("previewNodeLoss", "Show whether a node may be lost now")
+                .answers(
+                        LossView.class,
+                        (admin, request) -> admin.nodeAdmin().loss(nodeName(request)));
+        routes.get(Routes.ADVICE, Permission.OBSERVE)
+                .named("getAdvice", "Show what to do next")
+                .answers(AdviceView.class, (admin, request) -> admin.nodeAdmin().advice());
+        routes.post(Routes.NODES, Permission.ADMINISTER)
+                .named("addNode", "Add a node, or replace its lost data dirs")
+                .body(AddNodeRequest.class)
+                .answers(
+                        NodeSummary.class,
+                        (admin, request) ->
+                                admin.nodeAdmin().add(body(request, AddNodeRequest.class)));
+        routes.post(Routes.NODE_DUTY, Permission.MAINTAIN)
+                .named("setNodeDuty", "Begin or end a node's draining or maintenance")
+                .body(NodeDutyRequest.class)
+                .answers(
+                        NodeSummary.class,
+                        (admin, request) ->
+                                admin.nodeAdmin()
+                                        .setDuty(
+                                                nodeName(request),
+                                                body(request, NodeDutyRequest.class)));
+        routes.delete(Routes.NODE_OF_CLUSTER, Permission.ADMINISTER)
+                .named("removeNode", "Remove a node that is drained")
+                .does((admin, request) -> admin.nodeAdmin().remove(nodeName(request)));
     }
 
     private static void placementGroups(ApiRoutes routes) {
-        routes.list(
-                Routes.PGS,
-                Permission.OBSERVE,
-                (admin, request) ->
-                        new Paging(request)
-                                .of(
-                                        admin
-                                                .statusAdmin()
-                                                .observedReports()
-                                                .placementGroups()
-                                                .stream(),
-                                        view -> new Paging.Cursor("pg", view.id()))
-                                .toList());
-        routes.order(
-                Routes.PGS_SCRUB,
-                Permission.MAINTAIN,
-                (admin, request) -> admin.scrubAdmin().scrub(body(request, ScrubRequest.class)));
-        routes.get(
-                Routes.PG_VERIFICATION,
-                Permission.OBSERVE,
-                (admin, request) -> admin.scrubAdmin().verification(pg(request), digest(request)));
-        routes.post(
-                Routes.PG_VERIFY,
-                Permission.MAINTAIN,
-                (admin, request) -> admin.scrubAdmin().verify(pg(request)));
-        routes.get(
-                Routes.PG_RECOVERY,
-                Permission.OBSERVE,
-                (admin, request) ->
-                        admin.recoveryAdmin()
-                                .look(
-                                        pg(request),
-                                        Query.of(request).text(Parameter.FROM),
-                                        Query.of(request).isSet(Parameter.EMPTY)),
-                Parameter.FROM,
-                Parameter.EMPTY);
-        routes.destroy(
-                Routes.PG_RECOVERY,
-                Permission.ADMINISTER,
-                (admin, request) ->
-                        admin.recoveryAdmin()
-                                .recover(pg(request), body(request, RecoverRequest.class)));
-        routes.delete(
-                Routes.PG_RECOVERY,
-                Permission.ADMINISTER,
-                (admin, request) -> admin.recoveryAdmin().discard(pg(request)));
+        routes.get(Routes.PGS, Permission.OBSERVE)
+                .named("listPlacementGroups", "List placement groups and their replicas")
+                .paged()
+                .lists(
+                        PgView.class,
+                        (admin, request) ->
+                                new Paging(request)
+                                        .of(
+                                                admin
+                                                        .statusAdmin()
+                                                        .observedReports()
+                                                        .placementGroups()
+                                                        .stream(),
+                                                view -> new Paging.Cursor("pg", view.id()))
+                                        .toList());
+        routes.post(Routes.PGS_SCRUB, Permission.MAINTAIN)
+                .named("scrubPlacementGroups", "Scrub placement groups soon")
+                .body(ScrubRequest.class)
+                .does(
+                        (admin, request) ->
+                                admin.scrubAdmin().scrub(body(request, ScrubRequest.class)));
+        routes.get(Routes.PG_VERIFICATION, Permission.OBSERVE)
+                .named("getVerification", "Show whether a group's replicas were equal")
+                .answers(
+                        VerificationView.class,
+                        (admin, request) ->
+                                admin.scrubAdmin().verification(pg(request), digest(request)));
+        routes.post(Routes.PG_VERIFY, Permission.MAINTAIN)
+                .named("verifyPlacementGroup", "Begin to compare a group's replicas")
+                .answers(
+                        VerificationOrder.class,
+                        (admin, request) -> admin.scrubAdmin().verify(pg(request)));
+        routes.get(Routes.PG_RECOVERY, Permission.OBSERVE)
+                .named("previewGroupRecovery", "Show what a group's recovery would keep and lose")
+                .takes(Parameter.FROM, Parameter.EMPTY)
+                .answers(
+                        RecoveryView.class,
+                        (admin, request) ->
+                                admin.recoveryAdmin()
+                                        .look(
+                                                pg(request),
+                                                Query.of(request).text(Parameter.FROM),
+                                                Query.of(request).isSet(Parameter.EMPTY)));
+        routes.post(Routes.PG_RECOVERY, Permission.ADMINISTER)
+                .named("recoverGroup", "Recover a group that has lost its majority")
+                .body(RecoverRequest.class)
+                .destroys()
+                .answers(
+                        RecoveryView.class,
+                        (admin, request) ->
+                                admin.recoveryAdmin()
+                                        .recover(pg(request), body(request, RecoverRequest.class)));
+        routes.delete(Routes.PG_RECOVERY, Permission.ADMINISTER)
+                .named("finishGroupRecovery", "Delete what a group was before its recovery")
+                .does((admin, request) -> admin.recoveryAdmin().discard(pg(request)));
     }
 }

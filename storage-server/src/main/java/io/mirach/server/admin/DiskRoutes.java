@@ -1,14 +1,13 @@
 package io.mirach.server.admin;
 
-import static io.mirach.server.admin.http.HttpMessages.answer;
 import static io.mirach.server.admin.http.HttpMessages.body;
 import static io.mirach.server.admin.http.HttpMessages.nodeName;
 
-import io.javalin.http.HandlerType;
 import io.mirach.admin.AddDiskRequest;
 import io.mirach.admin.DiskDutyRequest;
 import io.mirach.admin.DiskView;
 import io.mirach.admin.Routes;
+import io.mirach.model.DataDir;
 import io.mirach.model.trust.Permission;
 import io.mirach.server.admin.http.Paging;
 import java.util.Comparator;
@@ -19,44 +18,58 @@ import java.util.UUID;
 final class DiskRoutes {
     private DiskRoutes() {}
 
-    static void add(ApiRoutes routes, NodeControl node) {
-        routes.list(
-                Routes.DISKS,
-                Permission.OBSERVE,
-                (admin, request) ->
-                        Paging.byName(request, sorted(admin.diskAdmin().all()), DiskRoutes::place));
-        routes.get(
-                Routes.NODE_DISKS,
-                Permission.OBSERVE,
-                (admin, request) -> sorted(admin.diskAdmin().of(nodeName(request))));
-        routes.post(
-                Routes.NODE_DISKS,
-                Permission.ADMINISTER,
-                (admin, request) ->
-                        admin.diskAdmin()
-                                .add(nodeName(request), body(request, AddDiskRequest.class)));
-        routes.post(
-                Routes.DISK_DUTY,
-                Permission.MAINTAIN,
-                (admin, request) ->
-                        admin.diskAdmin()
-                                .setDuty(
-                                        nodeName(request),
-                                        request.pathParam("id"),
-                                        body(request, DiskDutyRequest.class)));
-        routes.delete(
-                Routes.DISK,
-                Permission.ADMINISTER,
-                (admin, request) ->
-                        admin.diskAdmin().remove(nodeName(request), request.pathParam("id")));
-        routes.here(
-                HandlerType.POST,
-                Routes.NODE_PREPARE_DISK,
-                Permission.REPLICATE,
-                request ->
-                        answer(
-                                request,
-                                node.prepareDir(body(request, AddDiskRequest.class).path())));
+    static void add(ApiRoutes routes) {
+        routes.get(Routes.DISKS, Permission.OBSERVE)
+                .named("listDisks", "List the disks of all nodes")
+                .paged()
+                .lists(
+                        DiskView.class,
+                        (admin, request) ->
+                                Paging.byName(
+                                        request,
+                                        sorted(admin.diskAdmin().all()),
+                                        DiskRoutes::place));
+        routes.get(Routes.NODE_DISKS, Permission.OBSERVE)
+                .named("listNodeDisks", "List the disks of a node")
+                .lists(
+                        DiskView.class,
+                        (admin, request) -> sorted(admin.diskAdmin().of(nodeName(request))));
+        routes.post(Routes.NODE_DISKS, Permission.ADMINISTER)
+                .named("addDisk", "Add an empty folder of a node as a disk")
+                .body(AddDiskRequest.class)
+                .answers(
+                        DiskView.class,
+                        (admin, request) ->
+                                admin.diskAdmin()
+                                        .add(
+                                                nodeName(request),
+                                                body(request, AddDiskRequest.class)));
+        routes.post(Routes.DISK_DUTY, Permission.MAINTAIN)
+                .named("setDiskDuty", "Drain a disk, or stop draining it")
+                .body(DiskDutyRequest.class)
+                .answers(
+                        DiskView.class,
+                        (admin, request) ->
+                                admin.diskAdmin()
+                                        .setDuty(
+                                                nodeName(request),
+                                                request.pathParam("id"),
+                                                body(request, DiskDutyRequest.class)));
+        routes.delete(Routes.DISK, Permission.ADMINISTER)
+                .named("removeDisk", "Remove a disk that is empty")
+                .does(
+                        (admin, request) ->
+                                admin.diskAdmin()
+                                        .remove(nodeName(request), request.pathParam("id")));
+        routes.betweenNodes()
+                .post(Routes.NODE_PREPARE_DISK, Permission.REPLICATE)
+                .named("prepareDisk", "Have this node prepare a folder as a data dir")
+                .body(AddDiskRequest.class)
+                .answersHere(
+                        DataDir.class,
+                        (node, request) ->
+                                node.control()
+                                        .prepareDir(body(request, AddDiskRequest.class).path()));
     }
 
     private static List<DiskView> sorted(List<DiskView> disks) {

@@ -4,6 +4,7 @@ import static io.mirach.server.admin.http.HttpMessages.body;
 import static io.mirach.server.admin.http.HttpMessages.volumeName;
 
 import io.javalin.http.Context;
+import io.mirach.admin.ChangesView;
 import io.mirach.admin.CloneRequest;
 import io.mirach.admin.CreateSnapshotRequest;
 import io.mirach.admin.CreateSnapshotSetRequest;
@@ -11,6 +12,8 @@ import io.mirach.admin.ProtectSnapshotRequest;
 import io.mirach.admin.RecordDigestRequest;
 import io.mirach.admin.RollbackRequest;
 import io.mirach.admin.Routes;
+import io.mirach.admin.SnapshotView;
+import io.mirach.admin.VolumeView;
 import io.mirach.model.SnapshotName;
 import io.mirach.model.VolumeName;
 import io.mirach.model.trust.Permission;
@@ -29,102 +32,130 @@ final class SnapshotRoutes {
     private SnapshotRoutes() {}
 
     static void add(ApiRoutes routes) {
-        routes.list(
-                Routes.SNAPSHOTS,
-                Permission.SEE_VOLUMES,
-                (admin, request) -> admin.snapshotAdmin().all(new Paging(request)));
-        routes.post(
-                Routes.SNAPSHOTS,
-                Permission.CHANGE_VOLUMES,
-                (admin, request) -> {
-                    var body = body(request, CreateSnapshotSetRequest.class);
-                    return admin.snapshotAdmin().createSet(body, IdempotencyKey.of(request, body));
-                });
-        routes.list(
-                Routes.VOLUME_SNAPSHOTS,
-                Permission.SEE_VOLUMES,
-                (admin, request) ->
-                        admin.snapshotAdmin().of(NamedVolume.of(request), new Paging(request)));
-        routes.get(
-                Routes.SNAPSHOT,
-                Permission.SEE_VOLUMES,
-                (admin, request) ->
-                        admin.snapshotAdmin().one(snapshotName(request), IfMatch.of(request)));
-        routes.post(
-                Routes.VOLUME_SNAPSHOTS,
-                Permission.CHANGE_VOLUMES,
-                (admin, request) -> {
-                    var body = body(request, CreateSnapshotRequest.class);
-                    return admin.snapshotAdmin()
-                            .create(
-                                    NamedVolume.of(request),
-                                    body,
-                                    IdempotencyKey.of(request, body));
-                });
-        routes.get(
-                Routes.SNAPSHOT_CHANGES,
-                Permission.SEE_VOLUMES,
-                (admin, request) ->
-                        admin.snapshotAdmin()
-                                .changes(
-                                        snapshotName(request),
-                                        IfMatch.of(request),
-                                        to(request),
-                                        Query.of(request).number(Parameter.OFFSET).orElse(0L)),
-                Parameter.TO,
-                Parameter.OFFSET);
-        routes.post(
-                Routes.SNAPSHOT_DIGEST,
-                Permission.CHANGE_VOLUMES,
-                (admin, request) ->
-                        admin.snapshotAdmin()
-                                .recordDigest(
-                                        snapshotName(request),
-                                        IfMatch.of(request),
-                                        body(request, RecordDigestRequest.class)));
-        routes.delete(
-                Routes.SNAPSHOT,
-                Permission.CHANGE_VOLUMES,
-                (admin, request) ->
-                        admin.snapshotAdmin()
-                                .delete(
-                                        snapshotName(request),
-                                        IfMatch.of(request),
-                                        Query.of(request).isSet(Parameter.DEFERRED)),
-                Parameter.DEFERRED);
-        routes.post(
-                Routes.SNAPSHOT_PROTECTION,
-                Permission.CHANGE_VOLUMES,
-                (admin, request) ->
-                        admin.snapshotAdmin()
-                                .protect(
-                                        snapshotName(request),
-                                        IfMatch.of(request),
-                                        body(request, ProtectSnapshotRequest.class)));
-        routes.destroy(
-                Routes.SNAPSHOT_ROLLBACK,
-                Permission.CHANGE_VOLUMES,
-                (admin, request) ->
-                        admin.snapshotAdmin()
-                                .rollBack(
-                                        snapshotName(request),
-                                        IfMatch.of(request),
-                                        body(request, RollbackRequest.class)));
-        routes.post(
-                Routes.VOLUME_CLONES,
-                Permission.CHANGE_VOLUMES,
-                (admin, request) -> {
-                    var body = body(request, CloneRequest.class);
-                    return admin.cloneAdmin()
-                            .create(
-                                    NamedVolume.of(request),
-                                    body,
-                                    IdempotencyKey.of(request, body));
-                });
-        routes.post(
-                Routes.VOLUME_FLATTEN,
-                Permission.CHANGE_VOLUMES,
-                (admin, request) -> admin.cloneAdmin().flatten(NamedVolume.of(request)));
+        routes.get(Routes.SNAPSHOTS, Permission.SEE_VOLUMES)
+                .named("listSnapshots", "List the snapshots of all volumes")
+                .paged()
+                .streams(
+                        SnapshotView.class,
+                        (admin, request) -> admin.snapshotAdmin().all(new Paging(request)));
+        routes.post(Routes.SNAPSHOTS, Permission.CHANGE_VOLUMES)
+                .named("createSnapshotSet", "Take snapshots of up to 128 volumes at one instant")
+                .body(CreateSnapshotSetRequest.class)
+                .repeatable()
+                .lists(
+                        SnapshotView.class,
+                        (admin, request) -> {
+                            var body = body(request, CreateSnapshotSetRequest.class);
+                            return admin.snapshotAdmin()
+                                    .createSet(body, IdempotencyKey.of(request, body));
+                        });
+        routes.get(Routes.VOLUME_SNAPSHOTS, Permission.SEE_VOLUMES)
+                .named("listVolumeSnapshots", "List the snapshots of a volume")
+                .paged()
+                .lists(
+                        SnapshotView.class,
+                        (admin, request) ->
+                                admin.snapshotAdmin()
+                                        .of(NamedVolume.of(request), new Paging(request)));
+        routes.get(Routes.SNAPSHOT, Permission.SEE_VOLUMES)
+                .named("getSnapshot", "Show a snapshot")
+                .answers(
+                        SnapshotView.class,
+                        (admin, request) ->
+                                admin.snapshotAdmin()
+                                        .one(snapshotName(request), IfMatch.of(request)));
+        routes.post(Routes.VOLUME_SNAPSHOTS, Permission.CHANGE_VOLUMES)
+                .named("createSnapshot", "Take a snapshot")
+                .body(CreateSnapshotRequest.class)
+                .repeatable()
+                .answers(
+                        SnapshotView.class,
+                        (admin, request) -> {
+                            var body = body(request, CreateSnapshotRequest.class);
+                            return admin.snapshotAdmin()
+                                    .create(
+                                            NamedVolume.of(request),
+                                            body,
+                                            IdempotencyKey.of(request, body));
+                        });
+        routes.get(Routes.SNAPSHOT_CHANGES, Permission.SEE_VOLUMES)
+                .named("getSnapshotChanges", "List the ranges that changed since a snapshot")
+                .takes(Parameter.TO, Parameter.OFFSET)
+                .answers(
+                        ChangesView.class,
+                        (admin, request) ->
+                                admin.snapshotAdmin()
+                                        .changes(
+                                                snapshotName(request),
+                                                IfMatch.of(request),
+                                                to(request),
+                                                Query.of(request)
+                                                        .number(Parameter.OFFSET)
+                                                        .orElse(0L)));
+        routes.post(Routes.SNAPSHOT_DIGEST, Permission.CHANGE_VOLUMES)
+                .named("recordSnapshotDigest", "Record the digest of a snapshot's content")
+                .details("With `If-Match` it is confirmed, and replaces one that is not.")
+                .body(RecordDigestRequest.class)
+                .answers(
+                        SnapshotView.class,
+                        (admin, request) ->
+                                admin.snapshotAdmin()
+                                        .recordDigest(
+                                                snapshotName(request),
+                                                IfMatch.of(request),
+                                                body(request, RecordDigestRequest.class)));
+        routes.delete(Routes.SNAPSHOT, Permission.CHANGE_VOLUMES)
+                .named("deleteSnapshot", "Delete a snapshot")
+                .takes(Parameter.DEFERRED)
+                .does(
+                        (admin, request) ->
+                                admin.snapshotAdmin()
+                                        .delete(
+                                                snapshotName(request),
+                                                IfMatch.of(request),
+                                                Query.of(request).isSet(Parameter.DEFERRED)));
+        routes.post(Routes.SNAPSHOT_PROTECTION, Permission.CHANGE_VOLUMES)
+                .named("protectSnapshot", "Protect or lock a snapshot, or end its protection")
+                .body(ProtectSnapshotRequest.class)
+                .answers(
+                        SnapshotView.class,
+                        (admin, request) ->
+                                admin.snapshotAdmin()
+                                        .protect(
+                                                snapshotName(request),
+                                                IfMatch.of(request),
+                                                body(request, ProtectSnapshotRequest.class)));
+        routes.post(Routes.SNAPSHOT_ROLLBACK, Permission.CHANGE_VOLUMES)
+                .named("rollBackVolume", "Roll a volume back to a snapshot")
+                .body(RollbackRequest.class)
+                .destroys()
+                .answers(
+                        VolumeView.class,
+                        (admin, request) ->
+                                admin.snapshotAdmin()
+                                        .rollBack(
+                                                snapshotName(request),
+                                                IfMatch.of(request),
+                                                body(request, RollbackRequest.class)));
+        routes.post(Routes.VOLUME_CLONES, Permission.CHANGE_VOLUMES)
+                .named("cloneVolume", "Clone a volume or one of its snapshots")
+                .body(CloneRequest.class)
+                .repeatable()
+                .answers(
+                        VolumeView.class,
+                        (admin, request) -> {
+                            var body = body(request, CloneRequest.class);
+                            return admin.cloneAdmin()
+                                    .create(
+                                            NamedVolume.of(request),
+                                            body,
+                                            IdempotencyKey.of(request, body));
+                        });
+        routes.post(Routes.VOLUME_FLATTEN, Permission.CHANGE_VOLUMES)
+                .named("flattenVolume", "Make a clone independent of its parent")
+                .answers(
+                        VolumeView.class,
+                        (admin, request) -> admin.cloneAdmin().flatten(NamedVolume.of(request)));
     }
 
     private static Optional<String> to(Context request) {

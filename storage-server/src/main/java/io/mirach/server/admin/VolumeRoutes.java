@@ -4,16 +4,21 @@ import static io.mirach.server.admin.http.HttpMessages.body;
 import static io.mirach.server.admin.http.HttpMessages.volumeName;
 
 import io.javalin.http.Context;
+import io.mirach.admin.AttachmentView;
 import io.mirach.admin.CreateVolumeRequest;
 import io.mirach.admin.DetachRequest;
+import io.mirach.admin.EncryptionView;
 import io.mirach.admin.ExportRequest;
+import io.mirach.admin.ExportView;
 import io.mirach.admin.ProjectView;
 import io.mirach.admin.RenameRequest;
 import io.mirach.admin.ResizeRequest;
 import io.mirach.admin.RestoreRequest;
 import io.mirach.admin.Routes;
 import io.mirach.admin.ScheduleRequest;
+import io.mirach.admin.TrashedView;
 import io.mirach.admin.VolumeSettings;
+import io.mirach.admin.VolumeView;
 import io.mirach.model.Project;
 import io.mirach.model.trust.Permission;
 import io.mirach.protocol.ErrorCode;
@@ -31,79 +36,91 @@ final class VolumeRoutes {
 
     static void add(ApiRoutes routes) {
         volumes(routes);
-        access(routes);
-        projects(routes);
-        trash(routes);
+        access(routes.about("Attachments"));
+        projects(routes.about("Projects"));
+        trash(routes.about("Trash"));
     }
 
     private static void volumes(ApiRoutes routes) {
-        routes.list(
-                Routes.VOLUMES,
-                Permission.SEE_VOLUMES,
-                (admin, request) -> admin.volumeAdmin().all(new Paging(request)));
-        routes.get(
-                Routes.VOLUME,
-                Permission.SEE_VOLUMES,
-                (admin, request) -> admin.volumeAdmin().one(NamedVolume.of(request)));
-        routes.get(
-                Routes.VOLUME_ENCRYPTION,
-                Permission.SEE_VOLUMES,
-                (admin, request) -> admin.encryptionAdmin().of(NamedVolume.of(request)));
-        routes.post(
-                Routes.VOLUMES,
-                Permission.CHANGE_VOLUMES,
-                (admin, request) -> {
-                    var body = body(request, CreateVolumeRequest.class);
-                    return admin.volumeAdmin().create(body, IdempotencyKey.of(request, body));
-                });
-        routes.post(
-                Routes.VOLUME_SETTINGS,
-                Permission.CHANGE_VOLUMES,
-                (admin, request) ->
-                        admin.volumeAdmin()
-                                .change(
-                                        NamedVolume.of(request),
-                                        body(request, VolumeSettings.class)));
-        routes.destroy(
-                Routes.VOLUME_SCHEDULE,
-                Permission.CHANGE_VOLUMES,
-                (admin, request) ->
-                        admin.volumeAdmin()
-                                .schedule(
-                                        NamedVolume.of(request),
-                                        body(request, ScheduleRequest.class)));
-        routes.post(
-                Routes.VOLUME_SIZE,
-                Permission.CHANGE_VOLUMES,
-                (admin, request) -> {
-                    var body = body(request, ResizeRequest.class);
-                    if (body.shrink()) {
-                        Query.of(request).requireUnderstood();
-                    }
-                    return admin.volumeAdmin().resize(NamedVolume.of(request), body);
-                });
-        routes.post(
-                Routes.VOLUME_RENAME,
-                Permission.CHANGE_VOLUMES,
-                (admin, request) ->
-                        admin.volumeAdmin()
-                                .rename(
-                                        NamedVolume.of(request),
-                                        body(request, RenameRequest.class)));
-        routes.delete(
-                Routes.VOLUME,
-                Permission.CHANGE_VOLUMES,
-                (admin, request) -> delete(routes, admin, request),
-                Parameter.NOW,
-                Parameter.WITH_SNAPSHOTS,
-                Parameter.DEFERRED);
+        routes.get(Routes.VOLUMES, Permission.SEE_VOLUMES)
+                .named("listVolumes", "List volumes")
+                .paged()
+                .lists(
+                        VolumeView.class,
+                        (admin, request) -> admin.volumeAdmin().all(new Paging(request)));
+        routes.get(Routes.VOLUME, Permission.SEE_VOLUMES)
+                .named("getVolume", "Show a volume")
+                .answers(
+                        VolumeView.class,
+                        (admin, request) -> admin.volumeAdmin().one(NamedVolume.of(request)));
+        routes.get(Routes.VOLUME_ENCRYPTION, Permission.SEE_VOLUMES)
+                .named("getVolumeEncryption", "Show a volume's LUKS header, if it has one")
+                .answers(
+                        EncryptionView.class,
+                        (admin, request) -> admin.encryptionAdmin().of(NamedVolume.of(request)));
+        routes.post(Routes.VOLUMES, Permission.CHANGE_VOLUMES)
+                .named("createVolume", "Create a thin volume")
+                .body(CreateVolumeRequest.class)
+                .repeatable()
+                .answers(
+                        VolumeView.class,
+                        (admin, request) -> {
+                            var body = body(request, CreateVolumeRequest.class);
+                            return admin.volumeAdmin()
+                                    .create(body, IdempotencyKey.of(request, body));
+                        });
+        routes.post(Routes.VOLUME_SETTINGS, Permission.CHANGE_VOLUMES)
+                .named("changeVolumeSettings", "Change a volume's limits, labels or reads")
+                .body(VolumeSettings.class)
+                .answers(
+                        VolumeView.class,
+                        (admin, request) ->
+                                admin.volumeAdmin()
+                                        .change(
+                                                NamedVolume.of(request),
+                                                body(request, VolumeSettings.class)));
+        routes.post(Routes.VOLUME_SCHEDULE, Permission.CHANGE_VOLUMES)
+                .named("setVolumeSchedule", "Set or end a volume's schedule of snapshots")
+                .body(ScheduleRequest.class)
+                .destroys()
+                .answers(
+                        VolumeView.class,
+                        (admin, request) ->
+                                admin.volumeAdmin()
+                                        .schedule(
+                                                NamedVolume.of(request),
+                                                body(request, ScheduleRequest.class)));
+        routes.post(Routes.VOLUME_SIZE, Permission.CHANGE_VOLUMES)
+                .named("resizeVolume", "Resize a volume")
+                .body(ResizeRequest.class)
+                .answers(
+                        VolumeView.class,
+                        (admin, request) -> {
+                            var body = body(request, ResizeRequest.class);
+                            if (body.shrink()) {
+                                Query.of(request).requireUnderstood();
+                            }
+                            return admin.volumeAdmin().resize(NamedVolume.of(request), body);
+                        });
+        routes.post(Routes.VOLUME_RENAME, Permission.CHANGE_VOLUMES)
+                .named("renameVolume", "Rename a volume")
+                .body(RenameRequest.class)
+                .answers(
+                        VolumeView.class,
+                        (admin, request) ->
+                                admin.volumeAdmin()
+                                        .rename(
+                                                NamedVolume.of(request),
+                                                body(request, RenameRequest.class)));
+        routes.delete(Routes.VOLUME, Permission.CHANGE_VOLUMES)
+                .named("deleteVolume", "Move a volume to the trash, or delete it for good")
+                .takes(Parameter.NOW, Permission.PURGE)
+                .takes(Parameter.WITH_SNAPSHOTS, Parameter.DEFERRED)
+                .does(VolumeRoutes::delete);
     }
 
-    private static void delete(ApiRoutes routes, ClusterAdmin admin, Context request) {
+    private static void delete(ClusterAdmin admin, Context request) {
         boolean now = Query.of(request).isSet(Parameter.NOW);
-        if (now) {
-            routes.require(request, Permission.PURGE);
-        }
         boolean withSnapshots = Query.of(request).isSet(Parameter.WITH_SNAPSHOTS);
         if (Query.of(request).isSet(Parameter.DEFERRED)) {
             admin.volumeAdmin().deleteDeferred(NamedVolume.of(request), now, withSnapshots);
@@ -113,95 +130,117 @@ final class VolumeRoutes {
     }
 
     private static void access(ApiRoutes routes) {
-        routes.list(
-                Routes.ATTACHMENTS,
-                Permission.SEE_VOLUMES,
-                (admin, request) ->
-                        new Paging(request)
-                                .of(
-                                        admin.statusAdmin().reports().attachments().stream(),
-                                        view -> new Paging.Cursor(view.volume(), view.epoch()))
-                                .toList());
-        routes.post(
-                Routes.VOLUME_EXPORT,
-                Permission.CHANGE_VOLUMES,
-                (admin, request) ->
-                        admin.accessAdmin()
-                                .export(
-                                        NamedVolume.of(request),
-                                        body(request, ExportRequest.class),
-                                        Query.of(request).patience()),
-                Parameter.WAIT);
-        routes.delete(
-                Routes.VOLUME_EXPORT,
-                Permission.CHANGE_VOLUMES,
-                (admin, request) ->
-                        admin.accessAdmin()
-                                .removeExport(
-                                        NamedVolume.of(request),
-                                        Query.of(request).text(Parameter.GATEWAY),
-                                        Query.of(request).patience()),
-                Parameter.GATEWAY,
-                Parameter.WAIT);
-        routes.order(
-                Routes.VOLUME_DETACH,
-                Permission.CHANGE_VOLUMES,
-                (admin, request) -> {
-                    Exchange.endWithCaller();
-                    admin.accessAdmin()
-                            .detach(NamedVolume.of(request), body(request, DetachRequest.class));
-                });
+        routes.get(Routes.ATTACHMENTS, Permission.SEE_VOLUMES)
+                .named("listAttachments", "List who uses which volume")
+                .paged()
+                .lists(
+                        AttachmentView.class,
+                        (admin, request) ->
+                                new Paging(request)
+                                        .of(
+                                                admin
+                                                        .statusAdmin()
+                                                        .reports()
+                                                        .attachments()
+                                                        .stream(),
+                                                view ->
+                                                        new Paging.Cursor(
+                                                                view.volume(), view.epoch()))
+                                        .toList());
+        routes.post(Routes.VOLUME_EXPORT, Permission.CHANGE_VOLUMES)
+                .named("exportVolume", "Have a gateway offer a volume over NBD")
+                .takes(Parameter.WAIT)
+                .body(ExportRequest.class)
+                .answers(
+                        ExportView.class,
+                        (admin, request) ->
+                                admin.accessAdmin()
+                                        .export(
+                                                NamedVolume.of(request),
+                                                body(request, ExportRequest.class),
+                                                Query.of(request).patience()));
+        routes.delete(Routes.VOLUME_EXPORT, Permission.CHANGE_VOLUMES)
+                .named("unexportVolume", "Have a gateway stop offering a volume")
+                .takes(Parameter.GATEWAY, Parameter.WAIT)
+                .does(
+                        (admin, request) ->
+                                admin.accessAdmin()
+                                        .removeExport(
+                                                NamedVolume.of(request),
+                                                Query.of(request).text(Parameter.GATEWAY),
+                                                Query.of(request).patience()));
+        routes.post(Routes.VOLUME_DETACH, Permission.CHANGE_VOLUMES)
+                .named("detachVolume", "Revoke an attachment, and fence its holder")
+                .body(DetachRequest.class)
+                .does(
+                        (admin, request) -> {
+                            Exchange.endWithCaller();
+                            admin.accessAdmin()
+                                    .detach(
+                                            NamedVolume.of(request),
+                                            body(request, DetachRequest.class));
+                        });
     }
 
     private static void projects(ApiRoutes routes) {
-        routes.list(
-                Routes.PROJECTS,
-                Permission.SEE_VOLUMES,
-                (admin, request) ->
-                        Paging.byName(request, admin.projectAdmin().all(), ProjectView::name));
-        routes.post(
-                Routes.PROJECT,
-                Permission.ADMINISTER,
-                (admin, request) ->
-                        admin.projectAdmin()
-                                .set(
-                                        volumeName(request),
-                                        body(request, Project.QuotaChange.class)));
-        routes.delete(
-                Routes.PROJECT,
-                Permission.ADMINISTER,
-                (admin, request) -> admin.projectAdmin().remove(volumeName(request)));
+        routes.get(Routes.PROJECTS, Permission.SEE_VOLUMES)
+                .named("listProjects", "List projects with their quotas and use")
+                .paged()
+                .lists(
+                        ProjectView.class,
+                        (admin, request) ->
+                                Paging.byName(
+                                        request, admin.projectAdmin().all(), ProjectView::name));
+        routes.post(Routes.PROJECT, Permission.ADMINISTER)
+                .named("setProject", "Create a project, or change its quota")
+                .details("A limit of -1 means none.")
+                .body(Project.QuotaChange.class)
+                .answers(
+                        ProjectView.class,
+                        (admin, request) ->
+                                admin.projectAdmin()
+                                        .set(
+                                                volumeName(request),
+                                                body(request, Project.QuotaChange.class)));
+        routes.delete(Routes.PROJECT, Permission.ADMINISTER)
+                .named("deleteProject", "Delete a project")
+                .details("Its volumes stay.")
+                .does((admin, request) -> admin.projectAdmin().remove(volumeName(request)));
     }
 
     private static void trash(ApiRoutes routes) {
-        routes.list(
-                Routes.TRASH,
-                Permission.SEE_VOLUMES,
-                (admin, request) -> admin.trashAdmin().all(new Paging(request)));
-        routes.post(
-                Routes.TRASH_RESTORE,
-                Permission.CHANGE_VOLUMES,
-                (admin, request) ->
-                        admin.trashAdmin()
-                                .restore(
-                                        NamedVolume.of(request),
-                                        body(request, RestoreRequest.class)));
-        routes.delete(
-                Routes.TRASH,
-                Permission.PURGE,
-                (admin, request) -> {
-                    requireCollection(request.path());
-                    admin.trashAdmin().empty();
-                });
-        routes.delete(
-                Routes.TRASHED,
-                Permission.PURGE,
-                (admin, request) ->
-                        admin.trashAdmin()
-                                .purge(
-                                        NamedVolume.of(request),
-                                        Query.of(request).number(Parameter.ID)),
-                Parameter.ID);
+        routes.get(Routes.TRASH, Permission.SEE_VOLUMES)
+                .named("listTrash", "List the volumes that can be restored")
+                .paged()
+                .lists(
+                        TrashedView.class,
+                        (admin, request) -> admin.trashAdmin().all(new Paging(request)));
+        routes.post(Routes.TRASH_RESTORE, Permission.CHANGE_VOLUMES)
+                .named("restoreVolume", "Restore a volume from the trash")
+                .body(RestoreRequest.class)
+                .answers(
+                        VolumeView.class,
+                        (admin, request) ->
+                                admin.trashAdmin()
+                                        .restore(
+                                                NamedVolume.of(request),
+                                                body(request, RestoreRequest.class)));
+        routes.delete(Routes.TRASH, Permission.PURGE)
+                .named("emptyTrash", "Delete all volumes in the trash for good")
+                .does(
+                        (admin, request) -> {
+                            requireCollection(request.path());
+                            admin.trashAdmin().empty();
+                        });
+        routes.delete(Routes.TRASHED, Permission.PURGE)
+                .named("purgeVolume", "Delete a volume in the trash for good")
+                .takes(Parameter.ID)
+                .does(
+                        (admin, request) ->
+                                admin.trashAdmin()
+                                        .purge(
+                                                NamedVolume.of(request),
+                                                Query.of(request).number(Parameter.ID)));
     }
 
     /**

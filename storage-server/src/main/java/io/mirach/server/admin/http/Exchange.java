@@ -51,6 +51,7 @@ public final class Exchange {
     private Shares.Party party = Shares.Party.at("");
     private Optional<Shares.Held> place = Optional.empty();
     private Optional<byte[]> body = Optional.empty();
+    private Optional<Route> route = Optional.empty();
     private boolean mayMove;
     private boolean endsWithCaller;
     private boolean outlastsCaller;
@@ -83,6 +84,7 @@ public final class Exchange {
 
     /** Takes a place before anything is changed, or fails with BACK_PRESSURED. */
     public void admit(Context routed, Route route) {
+        this.route = Optional.of(route);
         if (route.path().equals(ApiCallers.HEALTH)) {
             return;
         }
@@ -91,6 +93,11 @@ public final class Exchange {
         place = Optional.of(kind.take(party, 1));
         mayMove = kind == places.reads || kind == places.changes;
         endsWithCaller = kind == places.reads || kind == places.waits;
+    }
+
+    /** After {@link #admit}. */
+    public Route route() {
+        return route.orElseThrow();
     }
 
     private Shares kindOf(Context routed, Route route) {

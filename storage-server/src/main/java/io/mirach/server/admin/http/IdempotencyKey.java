@@ -24,6 +24,9 @@ public record IdempotencyKey(String key, String request) {
      * @param body as it was read from the request
      */
     public static Optional<IdempotencyKey> of(Context request, Object body) {
+        if (!Exchange.current().route().input().repeatable()) {
+            throw new IllegalStateException("the route does not declare " + HEADER);
+        }
         return Optional.ofNullable(request.header(HEADER))
                 .map(key -> new IdempotencyKey(key, digest(List.of(request.path(), body))));
     }

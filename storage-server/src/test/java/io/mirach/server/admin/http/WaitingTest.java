@@ -20,6 +20,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
@@ -31,7 +32,13 @@ class WaitingTest {
     private static final InetAddress HOST = InetAddress.getLoopbackAddress();
     private static final Route ROUTE =
             new Route(
-                    HandlerType.POST, "/{name}", Permission.PUBLIC, List.of(Parameter.WAIT), false);
+                    HandlerType.POST,
+                    "/{name}",
+                    Permission.PUBLIC,
+                    new Route.Name("Tests", "await", "Wait", ""),
+                    new Route.Input(
+                            List.of(Parameter.WAIT), Map.of(), Optional.empty(), true, false),
+                    new Route.Output.Raw("text/plain"));
 
     private final CompletableFuture<String> outcome = new CompletableFuture<>();
     private final Places atLeader = new Places();

@@ -1,0 +1,60 @@
+package io.mirach.server.admin;
+
+import io.javalin.http.Context;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import io.mirach.server.admin.http.ApiCallers;
+import io.mirach.server.admin.http.Exchange;
+import io.mirach.server.admin.http.LeaderForwarding;
+import io.mirach.server.admin.http.Query;
+import io.mirach.server.admin.http.RequestLevel;
+import io.mirach.server.telemetry.NodeMetrics;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * The node that was asked, as handlers see it.
+ *
+ * @param membership empty until the node is initialised
+ */
+record ThisNode(
+        NodeControl control,
+        ClusterFormation formation,
+        Supplier<Optional<AdminServer.Membership>> membership,
+        NodeMetrics metrics,
+        ApiCallers callers) {
+
+    AdminServer.Membership member() {
+        return membership.get().orElseThrow(ThisNode::takesNoPart);
+    }
+
+    private static MirachException takesNoPart() {
+        return new MirachException(ErrorCode.NOT_INITIALISED, "this node belongs to no cluster yet")
+                .withRemedy("mirach cluster init --endpoint HOST:PORT,HOST:PORT,HOST:PORT");
+    }
+
+    /** Carries the request out if this node leads the meta group, and else passes it on. */
+    void onLeader(Context request, RouteDraft.Order<ClusterAdmin> handler)
+            throws InterruptedException {
+        AdminServer.Membership member = member();
+        if (member.admin().leads()) {
+            RequestLevel.require(request, member.admin()::level);
+            for (var guarded : Exchange.current().route().input().guarded().entrySet()) {
+                if (Query.of(request).isSet(guarded.getKey())) {
+                    callers.require(request, guarded.getValue());
+                }
+            }
+            ClusterAdmin admin =
+                    member.admin().as(ApiCallers.of(request), ApiCallers.action(request));
+            try {
+                handler.carryOut(admin, request);
+            } catch (MirachException e) {
+                throw admin.outcomeOf(e);
+            }
+        } else if (request.header(LeaderForwarding.HOP_HEADER) != null) {
+            throw MirachException.notLeader(Optional.empty());
+        } else {
+            member.forwarding().pass(request);
+        }
+    }
+}
