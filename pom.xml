@@ -43,6 +43,9 @@
     <!-- The one that Javalin brings. -->
     <jetty.version>12.1.12</jetty.version>
     <pcollections.version>4.0.2</pcollections.version>
+    <!-- The console's. ops/console/package.json has the same versions, for their types. -->
+    <preact.version>10.28.0</preact.version>
+    <uplot.version>1.6.30</uplot.version>
     <slf4j.version>2.0.17</slf4j.version>
     <logback.version>1.5.20</logback.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
@@ -177,6 +180,16 @@
         <groupId>io.javalin</groupId>
         <artifactId>javalin</artifactId>
         <version>${javalin.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.webjars.npm</groupId>
+        <artifactId>preact</artifactId>
+        <version>${preact.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.webjars.npm</groupId>
+        <artifactId>uplot</artifactId>
+        <version>${uplot.version}</version>
       </dependency>
       <dependency>
         <groupId>org.eclipse.jetty</groupId>

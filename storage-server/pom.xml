@@ -36,6 +36,17 @@
       <groupId>org.eclipse.jetty</groupId>
       <artifactId>jetty-unixdomain-server</artifactId>
     </dependency>
+    <!-- The console's libraries, which browsers load from the node. -->
+    <dependency>
+      <groupId>org.webjars.npm</groupId>
+      <artifactId>preact</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.webjars.npm</groupId>
+      <artifactId>uplot</artifactId>
+      <scope>runtime</scope>
+    </dependency>
     <!-- To issue certificates, for which the JDK has no API. -->
     <dependency>
       <groupId>org.bouncycastle</groupId>

@@ -1,0 +1,104 @@
+import { v1 } from "../api/http.js";
+import { usePoll } from "../api/poll.js";
+import { ownProject } from "../api/session.js";
+import { action, actionButton, actionColumn, actionMenu } from "../forms/actions.js";
+import { order, post, remove } from "../forms/orders.js";
+import { queryOf } from "../state/place.js";
+import { mirach } from "../text/shell.js";
+import { count, plural } from "../text/units.js";
+import { someOf, wordsOf } from "../text/words.js";
+import { code, p, span, strong } from "../ui/elements.js";
+import { empty } from "../ui/layout.js";
+import { badge } from "../ui/marks.js";
+import { loaded } from "../ui/problems.js";
+import { snippet } from "../ui/snippet.js";
+import { listing } from "../ui/table.js";
+
+/** @import { Polled } from "../api/poll.js" */
+/** @import { Gateway } from "../api/views.js" */
+/** @import { PageProps } from "../frame/pages.js" */
+/** @import { Column } from "../ui/table.js" */
+
+/** @param {PageProps} props */
+export function GatewaysPage({ top }) {
+  /** @type {Polled<Gateway[]>} */
+  const gateways = usePoll(v1`/gateways`, 10_000);
+  const first = ownProject()
+    ? "Ask an administrator to add one for your project."
+    : "Start one beside each hypervisor; docs/nodes.md says how.";
+  return [
+    top(actionButton(addGateway, "primary")),
+    loaded(gateways, (all) =>
+      all.length
+        ? listing(all, COLUMNS)
+        : empty("node", "No gateways yet", `A gateway offers volumes over NBD. ${first}`),
+    ),
+  ];
+}
+
+/** @type {Column<Gateway>[]} */
+const COLUMNS = [
+  { title: "Name", cell: ({ name }) => strong(name) },
+  {
+    title: "State",
+    cell: ({ state, volumes }) =>
+      state === "UP" ? badge("OK", "Up") : badge(volumes.length ? "ERROR" : "IDLE", "Down"),
+  },
+  { title: "Host", look: "medium", cell: ({ host }) => host },
+  { title: "Listens at", look: "wide", cell: ({ nbdUris }) => nbdUris.map((uri) => p({ class: "quiet" }, code(uri))) },
+  {
+    title: "Volumes",
+    look: "figure",
+    cell: ({ volumes }) => span({ title: someOf(volumes, 20) }, count(volumes.length)),
+  },
+  actionColumn((gateway) => actionMenu(gateway.name, [removeGateway(gateway)])),
+];
+
+const addGateway = action("Add gateway", "GRANT", () => ({
+  title: "Add gateway",
+  verb: "Add gateway",
+  about: "Makes the code by which a gateway joins the cluster.",
+  fields: [
+    { name: "name", title: "Name", needed: "NAME", hint: "As its configuration has it." },
+    { name: "projects", title: "Projects", hint: "Optional. Their users may attach volumes there; * stands for all." },
+    { name: "hosts", title: "Hosts", hint: "Optional. By which names NBD clients reach it over TLS." },
+  ],
+  plan({ name, ...lists }) {
+    const [projects, hosts] = [lists.projects, lists.hosts].map(wordsOf);
+    return {
+      orders: [
+        order(
+          mirach("gateway add", [name], { project: projects, host: hosts }),
+          post(v1`/codes`, { name, role: "gateway", projects, hosts }),
+        ),
+      ],
+      done: `Made a code for ${name}`,
+      result: (answer) => [
+        p("Run this as root on the gateway's host. It works once, within 24 hours."),
+        snippet(mirach("gateway join", [answer.code])),
+      ],
+    };
+  },
+}));
+
+/** @param {Gateway} gateway */
+const removeGateway = ({ name, volumes }) =>
+  action("Remove", "ADMINISTER", () => ({
+    title: `Remove gateway ${name}`,
+    verb: "Remove",
+    about: "The cluster forgets it, and revokes its key.",
+    fields: [{ name: "force", title: "Also if it is up or holds volumes", kind: "box" }],
+    plan: ({ force }) => ({
+      orders: [
+        order(
+          mirach("gateway rm", [name], { force: !!force }),
+          remove(v1`/gateways/${name}` + queryOf({ force: !!force })),
+        ),
+      ],
+      loss: !!force && {
+        name,
+        text: `It holds ${plural(volumes.length, "volume")}. Its guests get I/O errors, and what they have not written yet will be lost.`,
+      },
+      done: `Removed gateway ${name}`,
+    }),
+  }));

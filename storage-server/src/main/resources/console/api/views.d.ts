@@ -1,0 +1,197 @@
+// The API's answers, as far as the console reads them. /v1/openapi.json describes them in full.
+
+export type Health = "OK" | "WARN" | "ERROR";
+export type Permission =
+  | "OBSERVE"
+  | "SEE_VOLUMES"
+  | "CHANGE_VOLUMES"
+  | "PURGE"
+  | "MAINTAIN"
+  | "ADMINISTER"
+  | "SEE_ACCESS"
+  | "GRANT"
+  | "SEE_AUDIT";
+export type Tags = Record<string, string>;
+
+export type Session = { role: string; name: string; projects: string[]; permissions: string[]; node: string };
+
+export type Measure = "readIops" | "writeIops" | "readBytesPerSecond" | "writeBytesPerSecond" | "p99Ms";
+export type Load = Record<Measure, number>;
+export type LoadHistory = Record<Measure, (number | null)[]> & { firstMs: number; stepMs: number };
+
+export type Problem = {
+  severity: Health;
+  code: string;
+  detail: string;
+  remedy: string;
+  effect: string;
+  items: string[];
+};
+export type Condition = { health: Health; problems: Problem[] };
+
+export type Overview = Condition & {
+  volumes: { total: number; attached: number; degraded: number; unserved: number; provisionedBytes: number };
+  cluster: Cluster | null;
+};
+export type Cluster = {
+  nodes: number;
+  nodesUp: number;
+  gateways: number;
+  gatewaysUp: number;
+  pgs: { total: number; healthy: number; degraded: number; unserved: number };
+  advice: { finding: string; command: string; effect: string }[];
+  mayFail: { nodes: string[]; neededNodes: string[]; zones: string[]; neededZones: string[] };
+  space: {
+    totalBytes: number;
+    usedBytes: number;
+    availableBytes: number;
+    growthBytesPerDay: number | null;
+    fullInMs: number | null;
+    observedMs: number;
+  };
+  work: Work[];
+  moreWork: number;
+};
+export type Work = {
+  kind: string;
+  pg: number;
+  node: string | null;
+  from: string | null;
+  percent: number | null;
+  leftBytes: number | null;
+  secondsLeft: number | null;
+  problem: string | null;
+};
+
+/** What all views of a volume have. */
+export type AnyVolume = {
+  id: number;
+  name: string;
+  sizeBytes: number;
+  allocatedBytes: number | null;
+  snapshots: number;
+};
+export type FoundVolume = AnyVolume & {
+  project: string;
+  tags: Tags;
+  state: string;
+  health: Health;
+  gateways: string[];
+  load: Load | null;
+};
+export type FoundVolumes = { total: number; matching: number; volumes: FoundVolume[] };
+export type Trashed = AnyVolume & { trashedAtMs: number; untilMs: number };
+export type Volume = AnyVolume & {
+  state: string;
+  createdAtMs: number;
+  strictReads: boolean;
+  resizingToBytes: number | null;
+  attachments: Attachment[];
+  exports: NbdExport[];
+  limits: Limits;
+  labels: Labels;
+  schedule: Schedule | null;
+  parent: { volume: string; snapshot: string | null; flattening: boolean } | null;
+};
+export type Labels = { project: string; tags: Tags };
+export type Limits = Omit<Load, "p99Ms"> & { burstMs: number };
+export type Schedule = { rules: { everyMs: number; keepMs: number }[] };
+export type NbdExport = { gateway: string; mode: "READ_WRITE" | "READ_ONLY" | "SHARED"; nbdUris: string[] };
+export type Attachment = NbdExport & {
+  host: string;
+  state: string;
+  ageMs: number;
+  expiresInMs: number;
+  migration: { from: string; to: string; leftMs: number } | null;
+};
+
+export type Tree = {
+  complete: boolean;
+  totalBytes: number;
+  sharedBytes: number;
+  cloneBytes: number;
+  moreClones: number;
+  entries: TreeEntry[];
+};
+export type TreeEntry = {
+  key: string;
+  parent: string | null;
+  kind: "SNAPSHOT" | "HEAD" | "CLONE";
+  id: number;
+  name: string;
+  createdAtMs: number;
+  bytes: number | null;
+  trashed: boolean;
+  scheduled: boolean;
+  protection: { untilTakenAway: boolean; lockedUntilMs: number };
+};
+
+export type Explanation = { writes: TimeSpent; reads: TimeSpent; hints: string[]; missing: string[] };
+export type TimeSpent = {
+  perSecond: number;
+  meanMs: number;
+  p99Ms: number;
+  shared: boolean;
+  places: { node: string; dir: string; stage: string; meanMs: number; share: number }[];
+};
+
+export type Topology = { nodes: PlacedNode[] };
+export type PlacedNode = {
+  node: StorageNode;
+  metaLeader: boolean;
+  mayFail: boolean;
+  leaders: number;
+  load: Load | null;
+  remedy: string;
+  disks: PlacedDisk[];
+};
+export type StorageNode = {
+  name: string;
+  httpAddress: string;
+  zone: string;
+  rack: string;
+  state: "UP" | "DOWN";
+  lastSeenMs: number;
+  duty: string;
+  maintenanceLeftMs: number;
+  replicas: number;
+};
+export type PlacedDisk = { disk: Disk; leaders: number; fill: "OK" | "NEAR_FULL" | "FULL"; slow: boolean };
+export type Disk = {
+  node: string;
+  id: string | null;
+  path: string;
+  device: string;
+  state: string;
+  reason: string;
+  draining: boolean;
+  replicas: number;
+  stuck: string | null;
+  capacityBytes: number;
+  usedBytes: number;
+  availableBytes: number;
+};
+
+export type Project = {
+  name: string;
+  quota: { maxBytes: number; maxVolumes: number; maxSnapshots: number; maxTrashBytes?: number; maxLockMs?: number };
+  use: { bytes: number; volumes: number; snapshots: number };
+  trashBytes: number | null;
+};
+export type Gateway = { name: string; host: string; nbdUris: string[]; state: "UP" | "DOWN"; volumes: string[] };
+export type Access = {
+  id: string;
+  kind: "KEY" | "TOKEN" | "CODE";
+  role: string;
+  name: string;
+  projects: string[];
+  expiresAtMs: number;
+};
+export type AuditRecord = {
+  number: number;
+  event: { timeMs: number } & Record<
+    "actor" | "role" | "address" | "action" | "detail" | "target" | "project" | "outcome",
+    string
+  >;
+};
+export type FoundRecords = { records: AuditRecord[]; next: number | null };

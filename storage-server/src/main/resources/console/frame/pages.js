@@ -1,0 +1,78 @@
+import { AuditPage } from "../access/audit.js";
+import { GatewaysPage } from "../access/gateways.js";
+import { ProjectsPage } from "../access/projects.js";
+import { UsersPage } from "../access/users.js";
+import { may } from "../api/session.js";
+import { NodesPage } from "../nodes/page.js";
+import { OverviewPage } from "../overview/page.js";
+import { VolumePage } from "../volumes/one/page.js";
+import { VolumesPage } from "../volumes/page.js";
+import { TrashPage } from "../volumes/trash.js";
+
+/** @import { Polled } from "../api/poll.js" */
+/** @import { Overview, Permission } from "../api/views.js" */
+/** @import { Content, Leaf } from "../ui/elements.js" */
+/** @import { IconName } from "../ui/icons.js" */
+
+/**
+ * @typedef {object} Page
+ * @property {string} path if it ends with a slash and a star, a name follows there
+ * @property {string} title
+ * @property {Permission} needs
+ * @property {import("preact").FunctionComponent<PageProps>} show
+ */
+
+/**
+ * @typedef {object} PageProps
+ * @property {string} name what stands for the star
+ * @property {Polled<Overview>} overview
+ * @property {(...actions: Content[]) => Leaf[]} top the section's heading and tabs
+ */
+
+/**
+ * The navigation: a link for each section, and in it a tab for each page.
+ * @type {{title: string, picture: IconName, pages: Page[]}[]}
+ */
+export const SECTIONS = [
+  {
+    title: "Overview",
+    picture: "pulse",
+    pages: [{ path: "/", title: "Overview", needs: "SEE_VOLUMES", show: OverviewPage }],
+  },
+  {
+    title: "Volumes",
+    picture: "volume",
+    pages: [
+      { path: "/volumes", title: "All volumes", needs: "SEE_VOLUMES", show: VolumesPage },
+      { path: "/volumes/*", title: "Volume", needs: "SEE_VOLUMES", show: VolumePage },
+      { path: "/trash", title: "Trash", needs: "SEE_VOLUMES", show: TrashPage },
+    ],
+  },
+  { title: "Nodes", picture: "node", pages: [{ path: "/nodes", title: "Nodes", needs: "OBSERVE", show: NodesPage }] },
+  {
+    title: "Projects and access",
+    picture: "key",
+    pages: [
+      { path: "/projects", title: "Projects", needs: "SEE_VOLUMES", show: ProjectsPage },
+      { path: "/users", title: "Users and tokens", needs: "SEE_ACCESS", show: UsersPage },
+      { path: "/gateways", title: "Gateways", needs: "SEE_VOLUMES", show: GatewaysPage },
+      { path: "/audit", title: "Audit log", needs: "SEE_AUDIT", show: AuditPage },
+    ],
+  },
+];
+
+/**
+ * Administrators see every tab. Those that they may not use say who may.
+ * @param {Page[]} pages
+ */
+export const offeredOf = (pages) =>
+  pages.filter(({ path, needs }) => !path.endsWith("*") && (may(needs) || may("ADMINISTER")));
+
+/** @param {string} path */
+export function pageAt(path) {
+  const [, folder, name = ""] = /^(\/\w+)\/(\w[\w.-]*)$/.exec(path) ?? [];
+  const page = SECTIONS.flatMap(({ pages }) => pages).find(
+    (each) => each.path === (name ? `${folder}/*` : path.replace("*", "")),
+  );
+  return { page, name, within: SECTIONS.find(({ pages }) => page && pages.includes(page)) };
+}

@@ -1,0 +1,81 @@
+import { actionMenu } from "../forms/actions.js";
+import { age, count, iops, latency, NOTHING, size } from "../text/units.js";
+import { dotted, sentence, worded } from "../text/words.js";
+import { code, div, h3, header, section, span } from "../ui/elements.js";
+import { facts, note } from "../ui/layout.js";
+import { badge, chip, meter } from "../ui/marks.js";
+import { remedy } from "../ui/problems.js";
+import { iopsOf } from "../volumes/cells.js";
+import { diskActions, nodeActions } from "./actions.js";
+
+/** @import { PlacedDisk, PlacedNode } from "../api/views.js" */
+
+/** @param {PlacedNode} placed */
+export function nodeCard(placed) {
+  const { node, metaLeader, mayFail, leaders, load, disks } = placed;
+  const up = node.state === "UP";
+  const states = [
+    up && !mayFail && badge("WARN", "Must not fail now"),
+    node.maintenanceLeftMs > 0 && badge("WARN", `In maintenance, ${age(node.maintenanceLeftMs)} left`),
+    node.duty !== "IN_SERVICE" &&
+      badge("WARN", node.duty === "DRAINING" && !node.replicas ? "Drained" : worded(node.duty)),
+  ];
+  return section(
+    { class: up ? "card node" : "card node ERROR", key: node.name },
+    div(
+      header(
+        div(
+          { class: "row" },
+          h3(node.name),
+          up ? badge("OK", "Up") : badge("ERROR", "Down"),
+          metaLeader && chip("meta leader"),
+        ),
+        actionMenu(node.name, nodeActions(node)),
+      ),
+      note(
+        dotted(
+          node.httpAddress,
+          node.rack && `rack ${node.rack}`,
+          !up && node.lastSeenMs >= 0 && `last heard ${age(node.lastSeenMs)} ago`,
+        ),
+      ),
+    ),
+    facts(
+      {
+        Replicas: count(node.replicas),
+        Leads: count(leaders),
+        IOPS: up && load ? iops(iopsOf(load)) : NOTHING,
+        p99: up && load?.p99Ms ? latency(load.p99Ms) : NOTHING,
+      },
+      "totals",
+    ),
+    disks.map(diskRow),
+    states.some(Boolean) && div({ class: "row" }, states),
+    remedy(placed.remedy),
+  );
+}
+
+/** @param {PlacedDisk} placed */
+function diskRow({ disk, leaders, fill, slow }) {
+  const { capacityBytes, usedBytes, availableBytes, state } = disk;
+  const tone = fill === "FULL" ? "ERROR" : fill === "NEAR_FULL" ? "WARN" : "OK";
+  const faults = [
+    !["SERVING", "UNKNOWN"].includes(state) &&
+      badge(["OPENING", "UNUSED"].includes(state) ? "IDLE" : "ERROR", worded(state)),
+    fill !== "OK" && badge(tone, worded(fill)),
+    slow && badge("WARN", "Slow"),
+    disk.draining && badge("WARN", disk.replicas ? "Draining" : "Drained"),
+  ];
+  const title = disk.path || disk.id;
+  return div(
+    { class: "disk gauge", key: disk.id ?? disk.path },
+    header(code({ title: disk.device }, title), actionMenu(`disk ${title} of ${disk.node}`, diskActions(disk))),
+    meter(usedBytes / capacityBytes, tone, 1 - (usedBytes + availableBytes) / capacityBytes),
+    note(
+      span(capacityBytes ? `${size(availableBytes)} free of ${size(capacityBytes)}` : "Fill unknown"),
+      span(`leads ${leaders} of ${disk.replicas}`),
+    ),
+    faults.some(Boolean) && div({ class: "row" }, faults),
+    [disk.reason, disk.stuck].map((why) => why && note(sentence(why))),
+  );
+}

@@ -1,0 +1,46 @@
+import { v1 } from "../api/http.js";
+import { usePoll } from "../api/poll.js";
+import { plural } from "../text/units.js";
+import { dotted } from "../text/words.js";
+import { div, h2, header, section } from "../ui/elements.js";
+import { heading, note } from "../ui/layout.js";
+import { loaded } from "../ui/problems.js";
+import { nodeCard } from "./node.js";
+
+/** @import { Polled } from "../api/poll.js" */
+/** @import { PlacedNode, Topology } from "../api/views.js" */
+
+const BY_NUMBER = new Intl.Collator("en", { numeric: true });
+
+export function NodesPage() {
+  /** @type {Polled<Topology>} */
+  const topology = usePoll(v1`/topology`, 3000);
+  return [
+    heading("Nodes", topology.view && tally(topology.view.nodes)),
+    loaded(topology, ({ nodes }) => {
+      const sorted = nodes.toSorted((one, other) => BY_NUMBER.compare(one.node.name, other.node.name));
+      const zones = [...new Set(nodes.map(({ node }) => node.zone))].sort(BY_NUMBER.compare);
+      return div(
+        { class: "zones" },
+        zones.map((zone) => {
+          const members = sorted.filter(({ node }) => node.zone === zone);
+          return section(
+            { class: "zone", key: zone },
+            header(
+              h2(zone ? `Zone ${zone}` : "No zone"),
+              note(zones.length > 1 ? tally(members) : "With several zones, replicas spread across them."),
+            ),
+            div(members.map(nodeCard)),
+          );
+        }),
+      );
+    }),
+  ];
+}
+
+/** @param {PlacedNode[]} nodes */
+const tally = (nodes) =>
+  dotted(
+    `${nodes.filter(({ node }) => node.state === "UP").length} of ${plural(nodes.length, "node")} up`,
+    plural(nodes.flatMap(({ disks }) => disks).length, "disk"),
+  );

@@ -1,0 +1,80 @@
+import { h } from "preact";
+import { QUOTA_COLUMNS } from "../access/projects.js";
+import { v1 } from "../api/http.js";
+import { usePoll } from "../api/poll.js";
+import { ownProject } from "../api/session.js";
+import { LoadCharts } from "../charts/load.js";
+import { sentence } from "../text/words.js";
+import { a, div, p } from "../ui/elements.js";
+import { card, facts, heading, note } from "../ui/layout.js";
+import { loaded, remedy } from "../ui/problems.js";
+import { grid } from "../ui/table.js";
+import { iopsOf, LOAD_COLUMNS, volumeName } from "../volumes/cells.js";
+import { noVolumes } from "../volumes/page.js";
+import { spaceCard } from "./space.js";
+import { toleranceCard } from "./tolerance.js";
+import { Verdict } from "./verdict.js";
+import { workCard } from "./work.js";
+
+/** @import { Polled } from "../api/poll.js" */
+/** @import { Cluster, FoundVolumes, Project } from "../api/views.js" */
+/** @import { PageProps } from "../frame/pages.js" */
+
+/** @param {PageProps} props */
+export function OverviewPage({ overview }) {
+  return [
+    heading("Overview", ownProject() && `Project ${ownProject()}`),
+    loaded(overview, (view) => [
+      h(Verdict, { view }),
+      view.volumes.total ? h(LoadCharts, { path: v1`/history` }) : noVolumes(),
+      view.cluster &&
+        div({ class: "thirds" }, spaceCard(view, view.cluster), toleranceCard(view.cluster), workCard(view.cluster)),
+      div(
+        { class: "split" },
+        view.volumes.total > 0 && h(Busiest, {}),
+        view.cluster ? adviceCard(view.cluster) : h(OwnQuota, {}),
+      ),
+    ]),
+  ];
+}
+
+function Busiest() {
+  /** @type {Polled<FoundVolumes>} */
+  const found = usePoll(v1`/search/volumes?sort=load&count=5`, 10_000);
+  return card(
+    "Busiest volumes",
+    a({ class: "note", href: "#/volumes?sort=load" }, "All by load"),
+    loaded(found, ({ volumes }) => {
+      const busy = volumes.filter(({ load }) => iopsOf(load));
+      return busy.length
+        ? grid(busy, ({ id }) => id, [{ title: "Name", cell: volumeName }, ...LOAD_COLUMNS])
+        : note("No volume is being read or written.");
+    }),
+  );
+}
+
+function OwnQuota() {
+  /** @type {Polled<Project[]>} */
+  const projects = usePoll(v1`/projects`, 10_000);
+  return card(
+    "Quota",
+    null,
+    loaded(
+      projects,
+      ([own]) => own && facts(Object.fromEntries(QUOTA_COLUMNS.map(({ title, cell }) => [title, cell(own)]))),
+    ),
+  );
+}
+
+/** @param {Cluster} cluster */
+const adviceCard = ({ advice }) =>
+  advice.length > 0 &&
+  card(
+    "Advice",
+    null,
+    advice.map(({ finding, command, effect }) => [
+      p(sentence(finding)),
+      remedy(command),
+      effect && note(sentence(effect)),
+    ]),
+  );

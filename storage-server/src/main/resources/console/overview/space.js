@@ -1,0 +1,41 @@
+import { age, localTime, size } from "../text/units.js";
+import { p } from "../ui/elements.js";
+import { card, facts, note, quiet } from "../ui/layout.js";
+import { badge, meter } from "../ui/marks.js";
+
+/** @import { Cluster, Overview } from "../api/views.js" */
+/** @import { Leaf } from "../ui/elements.js" */
+
+const DAY_MS = 86_400_000;
+
+/** @type {(overview: Overview, cluster: Cluster) => Leaf} */
+export function spaceCard({ volumes, problems }, { space }) {
+  const { totalBytes, usedBytes, availableBytes, growthBytesPerDay } = space;
+  const foreignBytes = Math.max(0, totalBytes - availableBytes - usedBytes);
+  const tone = problems.find((problem) => ["FULL", "NEAR_FULL"].includes(problem.code))?.severity;
+  return card(
+    "Space",
+    note("On all disks"),
+    p({ class: "lead" }, size(availableBytes), quiet(` free of ${size(totalBytes)}`)),
+    meter(usedBytes / totalBytes, tone, foreignBytes / totalBytes),
+    facts({
+      "Used by Mirach": size(usedBytes),
+      "Other files": foreignBytes > totalBytes / 100 && size(foreignBytes),
+      "Size of all volumes": size(volumes.provisionedBytes),
+      [`Pace over ${age(space.observedMs)}`]: (growthBytesPerDay ?? 0) > 0 && `+${size(growthBytesPerDay)} a day`,
+      "Runs out": forecast(space),
+    }),
+  );
+}
+
+/** @param {Cluster["space"]} space */
+function forecast({ fullInMs, growthBytesPerDay }) {
+  if (fullInMs === null) {
+    return growthBytesPerDay === null ? quiet("Measuring the pace…") : "Not at this pace";
+  }
+  if (fullInMs === 0) {
+    return badge("ERROR", "Full now");
+  }
+  const text = `${localTime(Date.now() + fullInMs).slice(0, 10)}, in ${age(fullInMs)}`;
+  return fullInMs < 14 * DAY_MS ? badge("WARN", text) : text;
+}

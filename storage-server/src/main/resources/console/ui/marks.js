@@ -1,0 +1,38 @@
+import { localTime } from "../text/units.js";
+import { div, span, time } from "./elements.js";
+
+/** @import { Health } from "../api/views.js" */
+/** @import { Leaf } from "./elements.js" */
+
+/** @typedef {Health | "IDLE"} Tone */
+
+/**
+ * A state: always a word beside the colour.
+ * @type {(tone: Tone, text: string) => Leaf}
+ */
+export const badge = (tone, text) => span({ class: `badge ${tone}` }, text);
+
+/** @param {string} text */
+export const chip = (text) => span({ class: "chip", title: text }, text);
+
+/** @param {number} share */
+export const widthOf = (share) => `${100 * Math.max(0, Math.min(1, share || 0))}%`;
+
+/**
+ * A bar for figures that stand beside it as text.
+ * @param {number} share
+ * @param {Health} [tone]
+ * @param {number} [further] a share that follows in a lighter shade
+ */
+export const meter = (share, tone = "OK", further = 0) =>
+  div(
+    { class: `meter ${tone}` },
+    share > 0 && span({ style: { width: widthOf(share) } }),
+    further > 0 && span({ class: "further", style: { width: widthOf(further) } }),
+  );
+
+/** @type {(epochMs: number, withSeconds?: boolean) => Leaf} */
+export function moment(epochMs, withSeconds) {
+  const utc = new Date(epochMs).toISOString();
+  return time({ dateTime: utc, title: utc }, localTime(epochMs).slice(0, withSeconds ? 19 : 16));
+}

@@ -1,0 +1,137 @@
+import { v1 } from "../../api/http.js";
+import { ownProject } from "../../api/session.js";
+import { action } from "../../forms/actions.js";
+import { order, post } from "../../forms/orders.js";
+import { parameter, volumeHref } from "../../state/place.js";
+import { mirach } from "../../text/shell.js";
+import { size } from "../../text/units.js";
+import { readSize, readTags, writeSize, writeTags } from "../../text/written.js";
+import { change, NAME_FIELD, projectChoices } from "./targets.js";
+
+/** @import { Volume } from "../../api/views.js" */
+/** @import { Action } from "../../forms/form.js" */
+
+export const createVolume = action("Create volume", "CHANGE_VOLUMES", async () => ({
+  title: "Create a volume",
+  verb: "Create",
+  fields: [
+    NAME_FIELD,
+    { name: "size", title: "Size", initial: "10GiB", half: true },
+    {
+      name: "project",
+      title: "Project",
+      choices: await projectChoices(),
+      initial: ownProject() || parameter("project") || "default",
+      half: true,
+    },
+    { name: "tags", title: "Tags", kind: "lines", example: "env=test", hint: "Optional. One KEY=VALUE on each line." },
+    { name: "strict", title: "Strict reads", kind: "box", hint: "Slower, but safe where nodes may be suspended." },
+  ],
+  plan(values) {
+    const { name, strict } = values;
+    const project = values.project === "default" ? undefined : values.project;
+    const sizeBytes = readSize(values.size);
+    const tags = readTags(values.tags);
+    const labels = project || values.tags ? { project, tags } : undefined;
+    return {
+      orders: [
+        order(
+          mirach("volume create", [name], {
+            size: writeSize(sizeBytes),
+            project,
+            tag: writeTags(tags),
+            "strict-reads": !!strict,
+          }),
+          post(v1`/volumes`, { name, sizeBytes, labels, strictReads: !!strict || undefined }),
+        ),
+      ],
+      done: `Created ${name}`,
+      next: volumeHref(name),
+    };
+  },
+}));
+
+/** @param {Volume} volume */
+export const resize = (volume) =>
+  action("Resize", "CHANGE_VOLUMES", () => ({
+    title: `Resize ${volume.name}`,
+    verb: "Resize",
+    about: `It has ${size(volume.sizeBytes)}. It can grow while it is used. To shrink, it must be detached.`,
+    fields: [
+      { name: "size", title: "Size", initial: writeSize(volume.sizeBytes) },
+      volume.attachments.length > 0 && {
+        name: "reconnect",
+        title: "Reconnect NBD clients",
+        kind: "box",
+        hint: "Cuts their connections. Clients that connect again see the new end.",
+      },
+    ],
+    plan(values) {
+      const sizeBytes = readSize(values.size);
+      const flags = { shrink: sizeBytes < volume.sizeBytes || undefined, reconnect: !!values.reconnect || undefined };
+      return {
+        orders: [
+          order(
+            mirach("volume resize", [volume.name, writeSize(sizeBytes)], flags),
+            change(volume, "size", { sizeBytes, ...flags }),
+          ),
+        ],
+        loss: flags.shrink && {
+          name: volume.name,
+          text: `All data beyond the first ${size(sizeBytes)} will be lost. Shrink the file system first.`,
+        },
+        done: `Resized ${volume.name} to ${size(sizeBytes)}`,
+      };
+    },
+  }));
+
+/** @param {Volume} volume */
+export const rename = (volume) =>
+  action("Rename", "CHANGE_VOLUMES", () => ({
+    title: `Rename ${volume.name}`,
+    verb: "Rename",
+    about: "It must be detached.",
+    fields: [{ ...NAME_FIELD, initial: volume.name }],
+    plan: ({ name }) => ({
+      orders: [order(mirach("volume rename", [volume.name, name]), change(volume, "rename", { name }))],
+      done: `Renamed ${volume.name} to ${name}`,
+      next: volumeHref(name),
+    }),
+  }));
+
+/** @type {(volume: Volume, snapshot?: string) => Action} */
+export function clone(volume, snapshot) {
+  const source = snapshot ? `${volume.name}@${snapshot}` : volume.name;
+  return action("Clone", "CHANGE_VOLUMES", () => ({
+    title: `Clone ${source}`,
+    verb: "Clone",
+    about: "A clone is ready at once, and takes no space until it is written to.",
+    fields: [NAME_FIELD, { name: "size", title: "Size", example: "The same", half: true }],
+    plan({ name, size: text }) {
+      const sizeBytes = text ? readSize(text) : undefined;
+      return {
+        orders: [
+          order(
+            mirach("volume clone", [source, name], { size: text && writeSize(readSize(text)) }),
+            change(volume, "clones", { name, snapshot, sizeBytes }),
+          ),
+        ],
+        done: `Cloned ${source}`,
+        next: volumeHref(name),
+      };
+    },
+  }));
+}
+
+/** @param {Volume} volume */
+export const flatten = (volume) =>
+  action("Flatten", "CHANGE_VOLUMES", () => ({
+    title: `Flatten ${volume.name}`,
+    verb: "Flatten",
+    about:
+      "The clone copies what it reads from its parent, in the background. Then it is independent, and takes the space of all its content.",
+    plan: () => ({
+      orders: [order(mirach("volume flatten", [volume.name], { "no-wait": true }), change(volume, "flatten"))],
+      done: `Flattening ${volume.name}`,
+    }),
+  }));
