@@ -66,6 +66,12 @@ public final class Routes {
     /** DELETE -> 204. */
     public static final String OWN_TOKEN = "/v1/tokens/own";
 
+    /** GET -> SessionView. POST SessionRequest -> SessionView. DELETE -> 204. */
+    public static final String SESSION = "/v1/session";
+
+    /** POST -> LoginLinkView. */
+    public static final String SESSION_LINKS = "/v1/session/links";
+
     /** POST ClientRequest -> ClientView. */
     public static final String CLIENTS = "/v1/clients";
 

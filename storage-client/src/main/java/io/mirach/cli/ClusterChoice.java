@@ -91,7 +91,7 @@ public final class ClusterChoice {
         return context.devFolder().resolve("endpoint");
     }
 
-    boolean isSocket() {
+    public boolean isSocket() {
         return !namesPorts()
                 && (named.isPresent()
                         || (login().endpoints().isEmpty() && Files.exists(USUAL_SOCKET)));

@@ -152,6 +152,11 @@ public final class Authenticator {
         refusals.refused(caller, action, code);
     }
 
+    /** Notes for the audit log what has succeeded without an entry of the meta group. */
+    public void served(Caller caller, String action) {
+        refusals.refused(caller, action, ErrorCode.OK);
+    }
+
     /** Takes a connection of the native protocol or of Raft, before anything is read. */
     public Visitor accept(Channel channel) {
         Visitor visitor = new Visitor(channel, this);

@@ -31,7 +31,7 @@ import picocli.CommandLine.Spec;
         description = {
             "Run a whole cluster on this machine, to try and to develop with.",
             "Starts the storage nodes and a gateway as processes of their own on 127.0.0.1, waits"
-                    + " until they serve, creates a volume, and prints its NBD URIs. Ctrl-C stops"
+                    + " until they serve, creates a volume, and prints its NBD URIs and the link to the console. Ctrl-C stops"
                     + " them; the data is kept. Its gateway serves every volume by name."
         },
         subcommands = {DevNodeCommands.class, DevGatewayCommands.class},
@@ -242,6 +242,9 @@ final class DevCommand implements Callable<Integer> {
         out.println("Mirach serves volume " + volume + " at");
         out.println("  " + tcp);
         out.println("  " + unix);
+        out.println();
+        out.println("the console is at");
+        out.println("  http://" + cluster.settings().httpAddress(1) + "/");
         out.println();
         out.println("try");
         out.println("  mirach status" + endpoint);

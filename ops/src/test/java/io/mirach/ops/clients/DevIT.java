@@ -43,6 +43,7 @@ class DevIT {
         try (DevCluster cluster = DevCluster.unstartedAsUsersDo()) {
             String started = cluster.startAll("--size", "16MiB");
             assertThat(started).contains("forming a new cluster", cluster.tcpUri("demo"));
+            assertThat(started).contains(cluster.mirach("console"));
             assertThat(pssBytes(cluster)).isLessThan(MAX_PSS_BYTES);
             Path image = write(cluster);
             everyMetricIsDocumented(cluster);

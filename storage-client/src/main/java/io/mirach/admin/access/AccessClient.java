@@ -10,10 +10,15 @@ import io.mirach.protocol.MirachException;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.JoinCode;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Speaks the API's part about access. It blocks and fails as its {@link AdminClient} does. */
 public final class AccessClient {
+    /** The call of {@link #loginLink}. */
+    public static final AdminCall LOGIN_LINK =
+            new AdminCall("POST", Routes.SESSION_LINKS, Optional.empty(), true);
+
     private final AdminCalls calls;
 
     public AccessClient(AdminClient client) {
@@ -90,6 +95,15 @@ public final class AccessClient {
     /** Revokes the token that this client calls with. */
     public void logOut() {
         calls.call(AdminCall.delete(Routes.OWN_TOKEN));
+    }
+
+    /** Who this client is to a node. */
+    public SessionView session() {
+        return calls.one(AdminCall.get(Routes.SESSION), SessionView.class);
+    }
+
+    public LoginLinkView loginLink() {
+        return calls.one(LOGIN_LINK, LoginLinkView.class);
     }
 
     public AuthorityView authority() {

@@ -33,6 +33,7 @@ public final class AccessCommandProvider implements CommandProvider {
                 new GatewayGroup(),
                 new LoginCommands.LogIn(),
                 new LoginCommands.LogOut(),
+                new ConsoleCommand(),
                 new UserCommands.User(),
                 new UserCommands.Tokens(),
                 new AccessCommands(),

@@ -58,7 +58,15 @@ public enum Permission {
     FOLLOW_TRUST("learn whose keys are trusted", NODE, GATEWAY, ANYONE),
     RENEW("get a certificate", NODE, GATEWAY),
     REPLICATE("give orders between nodes", NODE, ANYONE),
-    ENTER("enter the cluster as a node", NODE);
+    ENTER("enter the cluster as a node", NODE),
+    OPEN_CONSOLE(
+            "get a link that logs a browser in",
+            VIEWER,
+            OPERATOR,
+            ADMIN,
+            PROJECT_USER,
+            PROJECT_ADMIN,
+            AUDITOR);
 
     private final String deed;
     // A bit for each role, by its ordinal: looked up once per request.

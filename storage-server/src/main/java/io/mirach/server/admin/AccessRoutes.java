@@ -27,6 +27,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.admin.access.GrantAdmin;
 import io.mirach.server.admin.http.ApiCallers;
+import io.mirach.server.admin.http.HttpMessages;
 import io.mirach.server.admin.http.Paging;
 import io.mirach.server.admin.http.Parameter;
 import io.mirach.server.admin.http.Query;
@@ -34,8 +35,6 @@ import java.util.Optional;
 
 /** The admin API's routes about keys, tokens, the CA and the audit log. */
 final class AccessRoutes {
-    private static final int MAX_JOIN_BYTES = 16 << 10;
-
     private AccessRoutes() {}
 
     static void add(ApiRoutes routes) {
@@ -159,13 +158,7 @@ final class AccessRoutes {
     }
 
     private static JoinRequest joinOf(Context request) {
-        long length = request.req().getContentLengthLong();
-        if (length < 0 || length > MAX_JOIN_BYTES) {
-            throw new MirachException(
-                    ErrorCode.INVALID_ARGUMENT,
-                    "the body needs a length, of at most " + MAX_JOIN_BYTES + " bytes");
-        }
-        return body(request, JoinRequest.class);
+        return HttpMessages.strangersBody(request, JoinRequest.class);
     }
 
     /** Until a new cluster is formed, its first node answers what the meta leader does later. */

@@ -6,6 +6,8 @@ import io.javalin.http.Context;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.WebPageGuard;
+import io.mirach.server.admin.console.ConsoleFiles;
+import io.mirach.server.admin.console.LoginLinks;
 import io.mirach.server.admin.http.ApiCallers;
 import io.mirach.server.admin.http.ApiConnectors;
 import io.mirach.server.admin.http.ErrorAnswers;
@@ -60,7 +62,14 @@ public final class AdminServer implements AutoCloseable {
         this.listening = listening;
         this.callers = new ApiCallers(listening.authenticator(), node.view().name(), places);
         this.guard = guard;
-        this.node = new ThisNode(node, formation, membership, metrics, callers);
+        this.node =
+                new ThisNode(
+                        node,
+                        formation,
+                        membership,
+                        metrics,
+                        callers,
+                        new LoginLinks(node.view().name(), System::nanoTime));
         this.javalin = Javalin.create(this::configure);
     }
 
@@ -129,6 +138,10 @@ public final class AdminServer implements AutoCloseable {
                                 config.jetty.addConnector(
                                         (server, http) ->
                                                 ApiConnectors.socket(server, http, file)));
+        config.jetty.modifyServer(
+                server ->
+                        server.setHandler(
+                                new ConsoleFiles(guard, listening.authenticator()::isClosed)));
         config.routes.before(this::refuseWebPages);
         config.routes.before(callers::identify);
         config.jetty.modifyServletContextHandler(

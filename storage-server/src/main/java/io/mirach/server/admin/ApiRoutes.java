@@ -36,6 +36,7 @@ final class ApiRoutes {
         ClusterRoutes.add(routes);
         DiskRoutes.add(routes.about("Disks"));
         AccessRoutes.add(routes.about("Access"));
+        SessionRoutes.add(routes.about("Access"));
         return routes;
     }
 

@@ -115,6 +115,15 @@ final class RouteDraft {
         add(new Output.One(type), answering(view));
     }
 
+    /** The view is empty if the handler has had another node answer. */
+    <T> void answersOrPassesOn(Class<T> type, View<ThisNode, Optional<T>> view) {
+        add(
+                new Output.One(type),
+                (node, request) ->
+                        view.of(node, request)
+                                .ifPresent(answer -> HttpMessages.answer(request, answer)));
+    }
+
     void doesHere(Order<ThisNode> order) {
         add(new Output.None(), obeying(order));
     }

@@ -3,6 +3,7 @@ package io.mirach.server.admin;
 import io.javalin.http.Context;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.server.admin.console.LoginLinks;
 import io.mirach.server.admin.http.ApiCallers;
 import io.mirach.server.admin.http.Exchange;
 import io.mirach.server.admin.http.LeaderForwarding;
@@ -22,7 +23,8 @@ record ThisNode(
         ClusterFormation formation,
         Supplier<Optional<AdminServer.Membership>> membership,
         NodeMetrics metrics,
-        ApiCallers callers) {
+        ApiCallers callers,
+        LoginLinks links) {
 
     AdminServer.Membership member() {
         return membership.get().orElseThrow(ThisNode::takesNoPart);

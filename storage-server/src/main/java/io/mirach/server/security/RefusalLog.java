@@ -14,9 +14,9 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * Gathers the requests that a node turns away, for the audit log. Repetitions become one record.
- * While a caller goes on, its records come ever more seldom, down to once a minute. All strangers
- * count as one caller. Thread-safe; never blocks.
+ * Gathers the requests that a node turns away, and the console's logins, for the audit log.
+ * Repetitions become one record. While a caller goes on, its records come ever more seldom, down to
+ * once a minute. All strangers count as one caller. Thread-safe; never blocks.
  */
 public final class RefusalLog implements Authenticator.Refusals {
     // Of one caller between two pauses. Beyond that, there is one record for each error code.
@@ -37,7 +37,11 @@ public final class RefusalLog implements Authenticator.Refusals {
             return AuditEvent.of(
                     caller,
                     action,
-                    count == 1 ? "" : "the first of " + count + " refusals",
+                    count == 1
+                            ? ""
+                            : "the first of "
+                                    + count
+                                    + (code == ErrorCode.OK ? " requests" : " refusals"),
                     code.name(),
                     atMs);
         }

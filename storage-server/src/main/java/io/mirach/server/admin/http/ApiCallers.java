@@ -4,7 +4,9 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import io.javalin.http.Context;
 import io.mirach.admin.ErrorView;
 import io.mirach.admin.Routes;
+import io.mirach.admin.access.SessionView;
 import io.mirach.model.trust.Caller;
+import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Permission;
 import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Sha256;
@@ -12,6 +14,8 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Shares;
+import io.mirach.server.admin.console.Session;
+import io.mirach.server.admin.console.Sessions;
 import io.mirach.server.metadata.MetaReply;
 import io.mirach.tls.Authenticator;
 import io.mirach.tls.Credentials;
@@ -25,6 +29,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.eclipse.jetty.http.HttpStatus;
 
 /**
@@ -48,11 +53,13 @@ public final class ApiCallers {
     private final Authenticator authenticator;
     private final String node;
     private final Places places;
+    private final Sessions sessions;
 
     public ApiCallers(Authenticator authenticator, String node, Places places) {
         this.places = places;
         this.authenticator = authenticator;
         this.node = node;
+        this.sessions = new Sessions(authenticator);
     }
 
     /** After {@link #identify}. */
@@ -102,7 +109,7 @@ public final class ApiCallers {
             caller = passedOn(request);
         }
         request.attribute(ATTRIBUTE, caller);
-        if (request.path().equals(HEALTH)) {
+        if (request.path().equals(HEALTH) || request.path().equals(Routes.SESSION)) {
             return;
         }
         if (caller.role() == Role.ANYONE && request.header(LeaderForwarding.HOP_HEADER) == null) {
@@ -121,17 +128,15 @@ public final class ApiCallers {
                         .filter(Matcher::matches)
                         .map(found -> found.group(1));
         if (bearer.isPresent() && authenticator.keyring().trust().isPresent()) {
-            if (!request.req().isSecure() && !ApiConnectors.isFromLoopback(request)) {
-                throw new MirachException(ErrorCode.UNAUTHENTICATED, "a token counts only over TLS")
-                        .withRemedy("revoke it, since others may have read it; then use https://");
-            }
-            return Token.parse(bearer.get())
-                    .map(
-                            token ->
-                                    onceKnown(
-                                            token.trustVersion(),
-                                            () -> authenticator.ofToken(token.digest(), address)))
-                    .orElse(Caller.stranger(address));
+            return ofToken(request, bearer.get(), address);
+        }
+        Optional<Session> session = sessions.shown(request);
+        if (session.isPresent()) {
+            requirePrivacy(request);
+            // Caches know that of a request with a token, but not of one with a cookie.
+            request.header("Cache-Control", "no-store");
+            return onceKnown(
+                    session.get().trustVersion(), () -> sessions.judge(session.get(), address));
         }
         if (request.req().getAttribute(CERTIFICATES) instanceof X509Certificate[] chain
                 && chain.length > 0) {
@@ -140,6 +145,63 @@ public final class ApiCallers {
                     () -> authenticator.ofKey(Sha256.ofKey(chain[0].getPublicKey()), address));
         }
         return authenticator.anonymous(address);
+    }
+
+    /** The holder of a token that came with the request, or a stranger. */
+    public Caller ofToken(Context request, String text, String address) {
+        requirePrivacy(request);
+        return Token.parse(text)
+                .map(
+                        token ->
+                                onceKnown(
+                                        token.trustVersion(),
+                                        () -> authenticator.ofToken(token.digest(), address)))
+                .orElse(Caller.stranger(address));
+    }
+
+    /** The same for a token that was shown earlier. */
+    public Caller ofProvenToken(Context request, String digest) {
+        return authenticator.ofToken(digest, of(request).address());
+    }
+
+    public SessionView viewOf(Caller caller) {
+        return new SessionView(
+                caller.role(),
+                caller.name(),
+                caller.projects(),
+                Stream.of(Permission.values()).filter(caller::may).map(Permission::name).toList(),
+                authenticator
+                        .keyring()
+                        .trust()
+                        .map(trust -> trust.grants().get(caller.digest()))
+                        .map(Grant::expiresAtMs)
+                        .orElse(0L),
+                caller.role() == Role.STRANGER ? "" : node);
+    }
+
+    /** Fails if the secret in a request has crossed a network in plain text. */
+    public static void requirePrivacy(Context request) {
+        if (!request.req().isSecure() && !ApiConnectors.isFromLoopback(request)) {
+            throw new MirachException(ErrorCode.UNAUTHENTICATED, "a token counts only over TLS")
+                    .withRemedy("revoke it, since others may have read it; then use https://");
+        }
+    }
+
+    /** Gives a session to a user whom the body of the request has proven. */
+    public void logIn(Context request, Caller user) {
+        if (of(request).role() == Role.STRANGER && request.header(HEADER) == null) {
+            places.count(Exchange.current().connection(), Shares.Party.of(user));
+            authenticator.strangers().known(ApiConnectors.transportOf(request));
+        }
+        sessions.begin(request, user);
+        served(request, user);
+    }
+
+    public void logOut(Context request) {
+        sessions.end(request);
+        if (of(request).role().isUser()) {
+            served(request, of(request));
+        }
     }
 
     /** The leader judges again: its trust may be newer. */
@@ -190,6 +252,11 @@ public final class ApiCallers {
 
     public void require(Context request, Permission permission) {
         authenticator.require(of(request), permission);
+    }
+
+    /** Gives the audit log an order that this node has carried out by itself. */
+    public void served(Context request, Caller caller) {
+        authenticator.served(caller, action(request));
     }
 
     /** Gives the audit log a request that this node has refused, wherever that happened. */

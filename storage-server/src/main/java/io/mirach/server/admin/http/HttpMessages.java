@@ -19,6 +19,7 @@ import org.slf4j.LoggerFactory;
 /** What the admin API's requests have, checked, and its answers. */
 public final class HttpMessages {
     private static final Logger LOG = LoggerFactory.getLogger(HttpMessages.class);
+    private static final int MAX_STRANGERS_BYTES = 16 << 10;
 
     private HttpMessages() {}
 
@@ -89,6 +90,17 @@ public final class HttpMessages {
             throw new IllegalStateException("the route does not declare " + type);
         }
         return RequestBody.read(Exchange.current().body(), type);
+    }
+
+    /** Of a route that anybody may call. It is short, and so takes none of the shared memory. */
+    public static <T> T strangersBody(Context request, Class<T> type) {
+        long length = request.req().getContentLengthLong();
+        if (length < 0 || length > MAX_STRANGERS_BYTES) {
+            throw new MirachException(
+                    ErrorCode.INVALID_ARGUMENT,
+                    "the body needs a length, of at most " + MAX_STRANGERS_BYTES + " bytes");
+        }
+        return body(request, type);
     }
 
     public static void answer(Context request, Object view) {

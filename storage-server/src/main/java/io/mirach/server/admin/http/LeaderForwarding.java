@@ -125,6 +125,14 @@ public final class LeaderForwarding {
         throw last;
     }
 
+    /** Passes a change on to the one node that can make it, whether that leads or not. */
+    public void passTo(String httpAddress, Context request) throws IOException {
+        Exchange.endWithCaller();
+        try (BodyPieces body = new BodyPieces()) {
+            give(httpAddress, request, send(httpAddress, request, false, body), body);
+        }
+    }
+
     private HttpResponse<?> send(String leader, Context request, boolean read, BodyPieces body)
             throws IOException {
         var sent =
@@ -242,7 +250,7 @@ public final class LeaderForwarding {
         } while (piece.isPresent() && begin.size() < BUFFERED_BYTES);
         ErrorAnswers.status(request, answer.statusCode());
         answer.headers().firstValue("Content-Type").ifPresent(request::contentType);
-        for (String name : List.of("ETag", Paging.HEADER)) {
+        for (String name : List.of("ETag", "Set-Cookie", Paging.HEADER)) {
             answer.headers().firstValue(name).ifPresent(value -> request.header(name, value));
         }
         if (piece.isEmpty()) {

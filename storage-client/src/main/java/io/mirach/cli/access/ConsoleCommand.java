@@ -1,0 +1,125 @@
+package io.mirach.cli.access;
+
+import io.mirach.admin.AdminCall;
+import io.mirach.admin.AdminClient;
+import io.mirach.admin.access.AccessClient;
+import io.mirach.admin.access.SessionView;
+import io.mirach.cli.ReadCommand;
+import io.mirach.model.trust.Role;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.HttpEndpoint;
+import io.mirach.protocol.MirachException;
+import java.io.PrintWriter;
+import java.net.URI;
+import java.util.Iterator;
+import java.util.Optional;
+import java.util.Set;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code mirach console}. */
+@Command(
+        name = "console",
+        description = {
+            "Print a link to the web console.",
+            "In a closed cluster it logs a browser in as you. It works once, and for a minute."
+        },
+        footer = {
+            "",
+            "Examples:",
+            "  mirach console",
+            "  mirach console --url https://ops.example.com/mirach/"
+        })
+final class ConsoleCommand extends ReadCommand<ConsoleCommand.Link> {
+    private static final Set<ErrorCode> OF_ONE_NODE =
+            Set.of(
+                    ErrorCode.UNREACHABLE,
+                    ErrorCode.NOT_READY,
+                    ErrorCode.SHUTTING_DOWN,
+                    ErrorCode.UNSUPPORTED_VERSION);
+
+    record Link(String url) {}
+
+    @Option(
+            names = "--url",
+            paramLabel = "URL",
+            description =
+                    "Where a reverse proxy offers the console. Default: the first node that answers.")
+    Optional<String> url = Optional.empty();
+
+    @Override
+    protected AdminCall request() {
+        if (url.isPresent() && !url.get().matches("https?://[^\\s/?#][^\\s?#]*")) {
+            throw new MirachException(
+                            ErrorCode.INVALID_ARGUMENT,
+                            "--url: not the address of a console: '" + url.get() + "'")
+                    .withRemedy("write https://HOST[:PORT][/PATH]");
+        }
+        return AccessClient.LOGIN_LINK;
+    }
+
+    @Override
+    protected Link fetch(AdminClient client) {
+        if (api.choice().isSocket()) {
+            Link link = linkTo(HttpEndpoint.parse(client.node().httpAddress()).uri("/"), "");
+            note(
+                    "The admin socket has no token, so this link logs nobody in. For one that does: 'mirach user add', then 'mirach login CODE'.");
+            return link;
+        }
+        for (Iterator<HttpEndpoint> nodes = client.endpoints().iterator(); ; ) {
+            try {
+                return linkAt(client, nodes.next());
+            } catch (MirachException e) {
+                if (!nodes.hasNext() || !OF_ONE_NODE.contains(e.code())) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private Link linkAt(AdminClient client, HttpEndpoint node) {
+        AccessClient access = new AccessClient(client.at(node));
+        URI root = client.credentials().uri(node, "/");
+        SessionView caller = callerAt(access, node);
+        if (caller.role() == Role.ANYONE) {
+            return linkTo(root, "");
+        }
+        Link link = linkTo(root, "#/login?code=" + access.loginLink().code());
+        note(
+                "This link logs a browser in as "
+                        + caller.name()
+                        + ". It works once, and for a minute.");
+        return link;
+    }
+
+    private static SessionView callerAt(AccessClient access, HttpEndpoint node) {
+        try {
+            return access.session();
+        } catch (MirachException e) {
+            // So a node refuses a path without a route.
+            throw e.code() == ErrorCode.INVALID_ARGUMENT
+                    ? new MirachException(
+                                    ErrorCode.UNSUPPORTED_VERSION,
+                                    "the release on " + node + " has no console",
+                                    e)
+                            .withRemedy("upgrade the nodes: see docs/upgrade.md")
+                    : e;
+        }
+    }
+
+    private Link linkTo(URI node, String fragment) {
+        String root = url.orElseGet(node::toString);
+        return new Link(root + (root.endsWith("/") ? "" : "/") + fragment);
+    }
+
+    private void note(String text) {
+        PrintWriter err = spec.commandLine().getErr();
+        err.println(text);
+        err.flush();
+    }
+
+    @Override
+    protected void print(Link link, PrintWriter out) {
+        out.println(link.url());
+    }
+}
