@@ -64,6 +64,8 @@
     <!-- To run integration tests alone: -DskipUnitTests -->
     <skipUnitTests>false</skipUnitTests>
     <mirach.it.tags>!slow</mirach.it.tags>
+    <!-- Only a slow test needs openapi-generator. -->
+    <mirach.generator.skip>true</mirach.generator.skip>
     <!-- Integration tests wait for elections and leases most of the time. -->
     <mirach.it.forks>4</mirach.it.forks>
 
@@ -433,6 +435,7 @@
       <id>slow</id>
       <properties>
         <mirach.it.tags>slow</mirach.it.tags>
+        <mirach.generator.skip>false</mirach.generator.skip>
         <skipUnitTests>true</skipUnitTests>
       </properties>
     </profile>
@@ -446,6 +449,7 @@
       </activation>
       <properties>
         <mirach.it.tags>slow | !slow</mirach.it.tags>
+        <mirach.generator.skip>false</mirach.generator.skip>
       </properties>
     </profile>
     <!-- For the inner loop and ops/bin/mirach: one seed for each model test, no Error Prone, and JVMs that start quickly. -->

@@ -1,5 +1,6 @@
 package io.mirach.admin;
 
+import io.mirach.model.HasDefault;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
 import io.mirach.model.VolumeName;
@@ -9,16 +10,17 @@ import java.util.Objects;
  * A new, thin volume.
  *
  * @param sizeBytes a multiple of 4 KiB
- * @param extentBytes 0, or left out, takes {@link Volume#DEFAULT_EXTENT_BYTES}
- * @param strictReads see {@link Volume#strictReads}; may be left out
- * @param labels likewise
+ * @param extentBytes 0, or left out, takes 4 MiB
+ * @param strictReads whether the leader asks a majority before each read, instead of trusting its
+ *     lease; may be left out
+ * @param labels its project and tags; may be left out
  */
 public record CreateVolumeRequest(
         String name,
         long sizeBytes,
         Integer extentBytes,
         Boolean strictReads,
-        VolumeLabels labels) {
+        @HasDefault VolumeLabels labels) {
     public CreateVolumeRequest {
         VolumeName.check(name);
         Volume.checkSize(sizeBytes);

@@ -3,6 +3,7 @@ package io.mirach.admin;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.Attachment;
 import io.mirach.model.Audience;
+import io.mirach.model.HasDefault;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -18,7 +19,7 @@ import java.util.Optional;
  */
 public record ExportRequest(
         Optional<String> gateway,
-        Attachment.Mode mode,
+        @HasDefault Attachment.Mode mode,
         Boolean force,
         Optional<Long> migrationWindowMs,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Audience> audience) {

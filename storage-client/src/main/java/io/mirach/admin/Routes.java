@@ -15,6 +15,9 @@ public final class Routes {
     /** GET {@link NodeView}. Answered before the node is initialised too. */
     public static final String NODE = "/v1/node";
 
+    /** GET the description of all routes, in OpenAPI 3.1. */
+    public static final String OPENAPI = "/v1/openapi.json";
+
     /** POST {@link NodeInitRequest} -> {@link NodeView}. From node to node. */
     public static final String NODE_INIT = "/v1/node/init";
 

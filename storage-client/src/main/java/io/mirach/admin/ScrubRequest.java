@@ -1,5 +1,6 @@
 package io.mirach.admin;
 
+import io.mirach.model.HasDefault;
 import java.util.List;
 
 /**
@@ -7,7 +8,7 @@ import java.util.List;
  *
  * @param pgs from 1 up; empty: all
  */
-public record ScrubRequest(List<Integer> pgs) {
+public record ScrubRequest(@HasDefault List<Integer> pgs) {
     public ScrubRequest {
         pgs = pgs == null ? List.of() : List.copyOf(pgs);
     }

@@ -8,8 +8,9 @@ import java.util.Optional;
 /**
  * Settings of a volume to change; what is left out stays.
  *
- * @param strictReads see {@link io.mirach.model.Volume#strictReads}
- * @param limits see {@link io.mirach.model.Volume#limits}
+ * @param strictReads whether the leader asks a majority before each read, instead of trusting its
+ *     lease
+ * @param limits on its requests and bytes per second
  * @param labels its project and tags
  */
 public record VolumeSettings(

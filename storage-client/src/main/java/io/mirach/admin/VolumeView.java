@@ -16,12 +16,13 @@ import java.util.stream.Stream;
  * @param allocatedBytes bytes of blocks that are stored, before replication, as of a few seconds
  *     ago; empty while unknown
  * @param createdAtMs wall clock, milliseconds since 1970
- * @param strictReads see {@link Volume#strictReads}
+ * @param strictReads whether the leader asks a majority before each read, instead of trusting its
+ *     lease
  * @param placementGroups those that hold a part of it, ascending
  * @param attachments by ascending epoch
  * @param exports the orders to offer it, by gateway
  * @param snapshots how many it has
- * @param limits see {@link Volume#limits}
+ * @param limits on its requests and bytes per second
  * @param resizingToBytes the size that was ordered and is not in force yet
  * @param labels its project and tags
  * @param schedule when snapshots are taken by themselves

@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
  * @param owner a user of the gateway's host, by name or number; it gets a socket for this volume
  * @param clients the names of certificates, which get it over TCP with TLS
  */
-public record Audience(Optional<String> owner, List<String> clients) {
+public record Audience(Optional<String> owner, @HasDefault List<String> clients) {
     private static final Pattern USER = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9._@$-]{0,63}");
     private static final Pattern CLIENT = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,254}");
     private static final int MAX_CLIENTS = 64;

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
  * @param project whose quota it counts towards
  * @param tags values by key
  */
-public record VolumeLabels(String project, Map<String, String> tags) {
+public record VolumeLabels(@HasDefault String project, @HasDefault Map<String, String> tags) {
     /** Has every volume that is in no other; it is always there. */
     public static final String DEFAULT_PROJECT = "default";
 
@@ -28,7 +28,10 @@ public record VolumeLabels(String project, Map<String, String> tags) {
      * @param tags to set
      * @param untag keys of those to take away
      */
-    public record Change(Optional<String> project, Map<String, String> tags, List<String> untag) {
+    public record Change(
+            Optional<String> project,
+            @HasDefault Map<String, String> tags,
+            @HasDefault List<String> untag) {
         public Change {
             project = project == null ? Optional.empty() : project;
             tags = tags == null ? Map.of() : Map.copyOf(tags);

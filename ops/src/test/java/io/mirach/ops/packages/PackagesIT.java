@@ -163,6 +163,13 @@ class PackagesIT {
     }
 
     @Test
+    void theApisDescriptionIsShippedWithItsTexts() throws IOException {
+        JsonNode api = Json.mapper().readTree(opt().resolve("docs/openapi.json").toFile());
+        assertThat(api.at("/info/version").asText()).matches("\\d+\\..*");
+        assertThat(api.at("/components/schemas/VolumeView/description").asText()).isNotEmpty();
+    }
+
+    @Test
     void theSbomHasEveryJarByItsChecksumAndLicence() throws IOException {
         JsonNode sbom = Json.mapper().readTree(opt().resolve("sbom.cdx.json").toFile());
         List<JsonNode> components = new ArrayList<>(List.of(sbom.at("/metadata/component")));

@@ -1,5 +1,6 @@
 package io.mirach.admin.access;
 
+import io.mirach.model.HasDefault;
 import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Role;
 import java.time.Duration;
@@ -18,8 +19,8 @@ import java.util.OptionalLong;
 public record GrantRequest(
         Role role,
         String name,
-        List<String> projects,
-        List<String> hosts,
+        @HasDefault List<String> projects,
+        @HasDefault List<String> hosts,
         OptionalLong lifeMs,
         Optional<Boolean> replace) {
     private static final Duration DEFAULT_LIFE = Duration.ofHours(12);

@@ -29,6 +29,13 @@ final class OwnRoutes {
                             Metrics.Page page = node.metrics().page(request.header("Accept"));
                             request.contentType(page.contentType()).result(page.text());
                         });
+        routes.get(Routes.OPENAPI, Permission.LOCATE)
+                .named("getApiDescription", "Describe this API in OpenAPI 3.1")
+                .writesHere(
+                        "application/json",
+                        (node, request) ->
+                                request.contentType("application/json")
+                                        .result(ApiDescription.open()));
         routes.get(Routes.NODE, Permission.OBSERVE)
                 .named("getThisNode", "Show this node, even if it belongs to no cluster")
                 .answersHere(NodeView.class, (node, request) -> node.control().view());

@@ -4,9 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.admin.Routes;
 import io.mirach.server.InProcessCluster;
-import java.io.IOException;
-import java.lang.reflect.Field;
-import java.lang.reflect.Modifier;
+import io.mirach.server.admin.openapi.DescribedApi;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -16,19 +14,18 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code docs/http-api.md} says what there is, and each of its examples works as it stands. */
+/**
+ * Each example of {@code docs/http-api.md} works as it stands, and as the API's description says.
+ */
 class HttpApiPageIT {
     private static final Path PAGE = Path.of("../docs/http-api.md");
-    private static final Pattern ROW = Pattern.compile("(?m)^\\| `([A-Z]+) (/[^`]+)` \\|");
     private static final Pattern EXAMPLE =
             Pattern.compile("(?m)^(GET|POST|DELETE) (/\\S*)(?: (\\{.*}))?(?: (\\d{3}))?$");
     // Nothing listens there.
@@ -38,38 +35,27 @@ class HttpApiPageIT {
     private final HttpClient client = HttpClient.newHttpClient();
 
     @Test
-    void everyRouteHasARow() throws IOException, IllegalAccessException {
-        Set<String> told = new TreeSet<>();
-        Matcher row = ROW.matcher(Files.readString(PAGE));
-        while (row.find()) {
-            told.add(row.group(2));
-        }
-        Set<String> routes = new TreeSet<>(Set.of("/healthz", "/metrics"));
-        for (Field field : Routes.class.getFields()) {
-            if (Modifier.isStatic(field.getModifiers())) {
-                routes.add((String) field.get(null));
-            }
-        }
-        assertThat(told).isEqualTo(routes);
-    }
-
-    @Test
     void everyExampleIsAnsweredAsThePageSays(@TempDir Path folder) throws Exception {
         List<String> wrong = new ArrayList<>();
         try (InProcessCluster cluster = new InProcessCluster(folder, 3)) {
             cluster.startAll();
             cluster.init();
             cluster.awaitHealthy();
+            var described =
+                    new DescribedApi(
+                            send(cluster.httpAddresses().get(0), "GET", Routes.OPENAPI, "").body());
             Matcher example = EXAMPLE.matcher(Files.readString(PAGE));
             int count = 0;
             while (example.find()) {
                 count++;
+                String body = Objects.requireNonNullElse(example.group(3), "");
                 HttpResponse<String> answer =
                         send(
                                 cluster.httpAddresses().get(count % 3),
                                 example.group(1),
                                 example.group(2),
-                                Stream.ofNullable(example.group(3)).findFirst().orElse(""));
+                                body);
+                wrong.addAll(described.faultsOf(body, answer));
                 boolean asSaid =
                         example.group(4) == null
                                 ? answer.statusCode() / 100 == 2

@@ -64,7 +64,29 @@ public record IfMatch(Set<Long> ids, LongPredicate excluded) {
     }
 
     static boolean namesVolume(Context request) {
-        return ONE_VOLUME.matcher(request.path()).matches();
+        return namesVolume(request.path());
+    }
+
+    /** Whether If-Match is heeded at that path, a request's or a route's. */
+    public static boolean namesVolume(String path) {
+        return ONE_VOLUME.matcher(path).matches();
+    }
+
+    public static boolean heedsNoneMatch(Route route) {
+        return route.method().equals(HandlerType.GET)
+                ? isTagged(route.output())
+                : namesVolume(route.path()) && mayExclude(route.method(), route.path());
+    }
+
+    /** Whether {@link #tagOf} finds a tag in such an answer. */
+    public static boolean isTagged(Route.Output output) {
+        return output instanceof Route.Output.One one
+                && (one.type() == VolumeView.class || one.type() == SnapshotView.class);
+    }
+
+    private static boolean mayExclude(HandlerType change, String path) {
+        return change.equals(HandlerType.DELETE)
+                || (namesVolume(path) && !CREATION.matcher(path).matches());
     }
 
     /**
@@ -72,10 +94,7 @@ public record IfMatch(Set<Long> ids, LongPredicate excluded) {
      */
     static Optional<String> exclusion(Context request) {
         boolean heeded =
-                request.method().equals(HandlerType.DELETE)
-                        || (!HttpMessages.isRead(request)
-                                && namesVolume(request)
-                                && !CREATION.matcher(request.path()).matches());
+                !HttpMessages.isRead(request) && mayExclude(request.method(), request.path());
         return header(request, NONE_HEADER).filter(tags -> heeded);
     }
 

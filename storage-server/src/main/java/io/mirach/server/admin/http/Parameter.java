@@ -5,19 +5,34 @@ import java.util.Locale;
 
 /** What a query can have. Each {@link Route} names those that it takes. */
 public enum Parameter {
+    /** Begin behind this: a name, or the place that the header {@code Link} gave. */
     AFTER(Type.TEXT, ClusterLevel.MAP_IN_PARTS),
+    /** Delete it although it has clones. Its blocks stay while they need them. */
     DEFERRED(Type.BOOLEAN, 1),
+    /** Recover from no replica: the group begins without data. */
     EMPTY(Type.BOOLEAN, 0),
+    /** Do it although what it removes is still in use. */
     FORCE(Type.BOOLEAN, 0),
+    /** The node whose replica to recover from; else the one that is furthest. */
     FROM(Type.TEXT, 0),
+    /** The gateway's name. */
     GATEWAY(Type.TEXT, 0),
+    /** The volume's id, if several in the trash had that name. */
     ID(Type.NUMBER, 0),
     // An older node that passes a page on drops its link, and the list would seem to end there.
+    /** The length of a page, from 1 to 10,000. Without it the whole list comes. */
     LIMIT(Type.NUMBER, ClusterLevel.MAP_IN_PARTS),
+    /** Delete it for good, without the trash. */
     NOW(Type.BOOLEAN, 0),
+    /** Where to go on, in bytes. */
     OFFSET(Type.NUMBER, 0),
+    /** A newer snapshot to compare with; else the volume as it is now. */
     TO(Type.TEXT, 0),
+    /**
+     * Wait so long for the gateway, such as {@code 30s}, at most 60s. After 504 the order stands.
+     */
     WAIT(Type.TIME, 1),
+    /** Delete its snapshots with it. */
     WITH_SNAPSHOTS(Type.BOOLEAN, 0);
 
     /** What a value looks like. */
