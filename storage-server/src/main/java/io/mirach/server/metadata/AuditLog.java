@@ -25,6 +25,7 @@ public final class AuditLog {
     // Read from the detail, since records of level 3 have nothing else.
     private static final Pattern REMOVAL =
             Pattern.compile("\\{\"command\":\"remove-project\",\"name\":\"([^\"]+)\".*");
+    private static final Pattern LOGIN = Pattern.compile("\\w+ /v1/session(/links)?");
 
     private final TreePMap<Long, AuditRecord> records;
     private final long delivered;
@@ -98,10 +99,15 @@ public final class AuditLog {
                 || isLate(record.event());
     }
 
-    /** A refusal is logged a while after it happened. Its project may have been removed since. */
+    /**
+     * A refusal or login is logged a while after it happened. Its project may have been removed
+     * since.
+     */
     boolean isLate(AuditEvent event) {
         AuditRecord removal = removals.get(event.project());
-        return removal != null && isRefusal(event) && event.timeMs() <= removal.event().timeMs();
+        return removal != null
+                && (isRefusal(event) || LOGIN.matcher(event.action()).matches())
+                && event.timeMs() <= removal.event().timeMs();
     }
 
     static boolean isRefusal(AuditEvent event) {

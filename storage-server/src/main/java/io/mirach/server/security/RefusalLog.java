@@ -21,12 +21,14 @@ import java.util.function.LongSupplier;
 public final class RefusalLog implements Authenticator.Refusals {
     // Of one caller between two pauses. Beyond that, there is one record for each error code.
     private static final int MAX_ACTIONS = 8;
+    // Logins have room beyond that, and go by address: a stolen token shows by where it is used.
+    private static final int MAX_WITH_LOGINS = 32;
     private static final int MAX_PAUSE_TICKS = 60;
     private static final int BATCH = 128;
 
     private record Who(Role role, String name, List<String> projects) {}
 
-    private record Kind(ErrorCode code, String action) {}
+    private record Kind(ErrorCode code, String action, String address) {}
 
     private record Gathered(Caller caller, String action, ErrorCode code, long atMs, long count) {
         Gathered andOne() {
@@ -71,14 +73,18 @@ public final class RefusalLog implements Authenticator.Refusals {
                                 new Who(caller.role(), caller.name(), caller.projects()),
                                 any -> new Pace())
                         .gathered;
+        boolean login = code == ErrorCode.OK;
         Kind kind =
                 new Kind(
-                        code, action.substring(0, Math.min(action.length(), AuditEvent.MAX_CHARS)));
+                        code,
+                        action.substring(0, Math.min(action.length(), AuditEvent.MAX_CHARS)),
+                        login ? caller.address() : "");
         boolean apart =
                 !caller.name().isEmpty()
-                        && (gathered.size() < MAX_ACTIONS || gathered.containsKey(kind));
+                        && (gathered.size() < (login ? MAX_WITH_LOGINS : MAX_ACTIONS)
+                                || gathered.containsKey(kind));
         gathered.merge(
-                apart ? kind : new Kind(code, ""),
+                apart ? kind : new Kind(code, "", ""),
                 new Gathered(caller, kind.action(), code, clock.getAsLong(), 1),
                 (first, next) -> first.andOne());
     }

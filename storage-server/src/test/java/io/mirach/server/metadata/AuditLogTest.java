@@ -184,4 +184,18 @@ class AuditLogTest {
                 .extracting(record -> record.event().actor())
                 .contains("old", "late");
     }
+
+    @Test
+    void aLoginThatIsLoggedLateStaysHiddenFromTheNextProjectOfItsName() {
+        var old = AuditEvent.of(tenant("old", "red"), "POST /v1/session", "", "OK", ++nowMs);
+        order(ROOT, new VolumeCommand.RemoveProject("red"));
+        apply(project("red"));
+        var own = AuditEvent.of(tenant("new", "red"), "POST /v1/session", "", "OK", ++nowMs);
+
+        apply(new AuditCommand.Refused(List.of(old, own), KEPT));
+        // As below level 4.
+        apply(new AuditCommand.Noted(List.of(old), KEPT));
+
+        assertThat(state.audit().ofProject("red")).map(AuditRecord::event).containsExactly(own);
+    }
 }

@@ -83,4 +83,21 @@ class RefusalLogTest {
         }
         assertThat(taken).extracting(AuditEvent::actor).containsExactly("vera");
     }
+
+    @Test
+    void aLoginHidesBehindNeitherRefusalsNorALoginFromElsewhere() {
+        for (int i = 0; i < 20; i++) {
+            log.refused(viewer("vera"), "GET /" + i, ErrorCode.FORBIDDEN);
+        }
+        log.refused(viewer("vera"), "POST /v1/session/links", ErrorCode.OK);
+        for (int host = 0; host < 200; host++) {
+            var vera = new Caller(Role.VIEWER, "vera", List.of(), "vera", "10.0.1." + host);
+            log.refused(vera, "POST /v1/session", ErrorCode.OK);
+        }
+        assertThat(log.tick())
+                .hasSizeLessThan(40)
+                .filteredOn(event -> event.action().equals("POST /v1/session"))
+                .map(AuditEvent::address)
+                .contains("10.0.1.0", "10.0.1.1");
+    }
 }

@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Gives browsers their {@link Session}s as cookies, and judges them. Every node can judge every
@@ -22,24 +23,26 @@ public final class Sessions {
     // Without a Path, a browser takes the folder of the request: /v1, under a proxy's path too.
     private static final String ATTRIBUTES = "; Secure; HttpOnly; SameSite=Strict";
     private static final int REMEMBERED = 4096;
+    private static final int LOGOUTS_PER_TOKEN = 256;
 
     private final Authenticator authenticator;
     private final Keyring keyring;
     // Digests of sessions. Checking a signature would cost more than most requests.
-    private final Set<String> verified = newest();
-    private final Set<String> endedIds = newest();
+    private final Set<String> verified = newest(REMEMBERED);
+    // By the digests of their tokens, so that nobody's logouts displace another's.
+    private final Map<String, Set<String>> endedIds = new ConcurrentHashMap<>();
 
     public Sessions(Authenticator authenticator) {
         this.authenticator = authenticator;
         this.keyring = authenticator.keyring();
     }
 
-    private static Set<String> newest() {
+    private static Set<String> newest(int most) {
         Map<String, Boolean> bounded =
                 new LinkedHashMap<>() {
                     @Override
                     protected boolean removeEldestEntry(Map.Entry<String, Boolean> eldest) {
-                        return size() > REMEMBERED;
+                        return size() > most;
                     }
                 };
         return Collections.synchronizedSet(Collections.newSetFromMap(bounded));
@@ -63,7 +66,8 @@ public final class Sessions {
         boolean holds =
                 holder.role().isUser()
                         && keyring.trust().orElseThrow().isNode(session.nodeKeyDigest())
-                        && !endedIds.contains(session.id())
+                        && !endedIds.getOrDefault(session.tokenDigest(), Set.of())
+                                .contains(session.id())
                         && isSigned(session);
         return holds ? holder : Caller.stranger(address);
     }
@@ -89,9 +93,16 @@ public final class Sessions {
     public void end(Context request) {
         shown(request)
                 .filter(session -> judge(session, "").role().isUser())
-                .ifPresent(session -> endedIds.add(session.id()));
+                .ifPresent(this::refuseCopies);
         cookieName()
                 .ifPresent(
                         name -> request.header("Set-Cookie", name + "=; Max-Age=0" + ATTRIBUTES));
+    }
+
+    void refuseCopies(Session ended) {
+        endedIds.keySet()
+                .removeIf(token -> !keyring.trust().orElseThrow().grants().containsKey(token));
+        endedIds.computeIfAbsent(ended.tokenDigest(), first -> newest(LOGOUTS_PER_TOKEN))
+                .add(ended.id());
     }
 }

@@ -256,7 +256,9 @@ public final class ApiCallers {
 
     /** Gives the audit log an order that this node has carried out by itself. */
     public void served(Context request, Caller caller) {
-        authenticator.served(caller, action(request));
+        // Without the query, by which a caller could make one action look like many.
+        Route route = Exchange.current().route();
+        authenticator.served(caller, route.method().name() + " " + route.path());
     }
 
     /** Gives the audit log a request that this node has refused, wherever that happened. */

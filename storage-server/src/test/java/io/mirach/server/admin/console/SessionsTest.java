@@ -85,4 +85,13 @@ class SessionsTest {
                 .map(this::roleOf)
                 .containsOnly(Role.STRANGER);
     }
+
+    @Test
+    void theLogoutsOfOthersReviveNoSession() {
+        sessions.refuseCopies(session);
+        for (int i = 0; i < 10_000; i++) {
+            sessions.refuseCopies(new Session(1, ADMIN, "id" + i, "", ""));
+        }
+        assertThat(roleOf(session.text())).isEqualTo(Role.STRANGER);
+    }
 }
