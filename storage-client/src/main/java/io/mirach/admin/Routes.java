@@ -27,6 +27,33 @@ public final class Routes {
     /** GET {@link ClusterView}. */
     public static final String CLUSTER = "/v1/cluster";
 
+    /** GET OverviewView. This and the following are in {@link io.mirach.admin.watch}. */
+    public static final String OVERVIEW = "/v1/overview";
+
+    /** GET TopologyView. */
+    public static final String TOPOLOGY = "/v1/topology";
+
+    /** GET HistoryView. */
+    public static final String HISTORY = "/v1/history";
+
+    /** GET FoundVolumes. */
+    public static final String SEARCH_VOLUMES = "/v1/search/volumes";
+
+    /** GET FoundRecords. */
+    public static final String SEARCH_AUDIT = "/v1/search/audit";
+
+    /** GET HistoryView. */
+    public static final String VOLUME_HISTORY = "/v1/volumes/{name}/history";
+
+    /** GET VolumeHealthView. */
+    public static final String VOLUME_HEALTH = "/v1/volumes/{name}/health";
+
+    /** GET TreeView. */
+    public static final String VOLUME_TREE = "/v1/volumes/{name}/tree";
+
+    /** GET {@link io.mirach.load.ExplanationView}. */
+    public static final String VOLUME_EXPLAIN = "/v1/volumes/{name}/explain";
+
     /** POST -> {@link UpgradeView}. Raises the level. */
     public static final String CLUSTER_UPGRADE = "/v1/cluster/upgrade";
 

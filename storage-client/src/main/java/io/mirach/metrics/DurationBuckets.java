@@ -2,6 +2,7 @@ package io.mirach.metrics;
 
 import com.codahale.metrics.Reservoir;
 import com.codahale.metrics.Snapshot;
+import com.codahale.metrics.Timer;
 import com.codahale.metrics.WeightedSnapshot;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -70,12 +71,26 @@ public final class DurationBuckets implements Reservoir {
         return new WeightedSnapshot(samples);
     }
 
+    /** Those of a timer that {@link Metrics#timer} has made. */
+    public static DurationBuckets of(Timer timer) {
+        return ((Metrics.CountedTimer) timer).buckets();
+    }
+
+    /** The upper bound of an element of {@link #cumulative}. */
+    public static double boundSeconds(int bucket) {
+        return bucket < SHOWN_SECONDS.length ? SHOWN_SECONDS[bucket] : Double.POSITIVE_INFINITY;
+    }
+
+    public long sumNanos() {
+        return sumNanos.sum();
+    }
+
     double sumSeconds() {
         return sumNanos.sum() / 1e9;
     }
 
     /** How many were no longer than each of {@link #SHOWN_SECONDS}, and at last how many in all. */
-    long[] cumulative() {
+    public long[] cumulative() {
         long[] shown = new long[SHOWN_SECONDS.length + 1];
         long sum = 0;
         int next = 0;

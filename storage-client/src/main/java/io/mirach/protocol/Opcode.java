@@ -81,7 +81,11 @@ public enum Opcode {
     /** What the receiver has of the meta group, for its recovery. */
     META_REMAINS(91, Permission.REPLICATE),
     /** The volumes and snapshots of a placement group that the receiver leads. */
-    LIST_VOLUMES(92, Permission.REPLICATE);
+    LIST_VOLUMES(92, Permission.REPLICATE),
+    /** What the receiver has served since it was last asked. */
+    REPORT_LOAD(100, Permission.REPLICATE),
+    /** The samples of the last hour that the sender lacks; to a member of the meta group. */
+    READ_HISTORY(101, Permission.REPLICATE);
 
     private final int number;
     private final Permission permission;

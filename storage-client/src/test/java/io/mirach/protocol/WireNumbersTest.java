@@ -52,7 +52,8 @@ class WireNumbersTest {
                                 + " SUCCEED_REPLICA=63 INSPECT=64 MAY_USE=65 PEEK=66 LEASES_GIVEN_UP=67"
                                 + " READ_CLOCK=68"
                                 + " DISCARD_OUTVOTED=72 BACKFILL_ROUND=81 BACKFILL_NEED=82"
-                                + " META_FOLLOWED=90 META_REMAINS=91 LIST_VOLUMES=92");
+                                + " META_FOLLOWED=90 META_REMAINS=91 LIST_VOLUMES=92"
+                                + " REPORT_LOAD=100 READ_HISTORY=101");
     }
 
     @Test

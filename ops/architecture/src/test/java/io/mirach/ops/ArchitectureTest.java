@@ -55,7 +55,8 @@ class ArchitectureTest {
     @ArchTest static final ArchRule admin = knowsOnly("admin", "tls", "protocol", "model");
 
     @ArchTest
-    static final ArchRule cli = knowsOnly("cli", "admin", "config", "tls", "protocol", "model");
+    static final ArchRule cli =
+            knowsOnly("cli", "admin", "load", "config", "tls", "protocol", "model");
 
     /** The program finds its commands; it does not know them. */
     @ArchTest
@@ -141,6 +142,8 @@ class ArchitectureTest {
                             resideInAnyPackage("org.rocksdb..", "java.io..", "java.nio.file.."));
 
     @ArchTest static final ArchRule metrics = knowsOnly("metrics");
+
+    @ArchTest static final ArchRule load = knowsOnly("load", "model");
 
     @ArchTest
     static final ArchRule placementIsPure =

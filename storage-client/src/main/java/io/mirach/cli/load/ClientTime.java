@@ -1,8 +1,10 @@
 package io.mirach.cli.load;
 
-import io.mirach.cli.load.MetricsPage.Series;
-import io.mirach.cli.load.NodeLoads.NodeLoad;
-import io.mirach.cli.load.TimeSpent.Place;
+import io.mirach.load.Histogram;
+import io.mirach.load.MetricsPage.Series;
+import io.mirach.load.NodeLoad;
+import io.mirach.load.TimeSpent;
+import io.mirach.load.TimeSpent.Place;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

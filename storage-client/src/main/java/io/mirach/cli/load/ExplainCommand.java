@@ -4,7 +4,9 @@ import io.mirach.admin.AdminClient;
 import io.mirach.admin.VolumeView;
 import io.mirach.cli.ExitCode;
 import io.mirach.cli.Table;
-import io.mirach.cli.load.TimeSpent.Place;
+import io.mirach.load.Hints;
+import io.mirach.load.TimeSpent;
+import io.mirach.load.TimeSpent.Place;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
@@ -91,7 +93,7 @@ public final class ExplainCommand implements Callable<Integer> {
                         writes,
                         reads,
                         RoundTrip.of(clients.nodes()),
-                        Hints.of(volume, writes, look.nodes()),
+                        Hints.of(volume.name(), volume.limits(), writes, look.nodes()),
                         look.missing(),
                         clients.missing());
         PrintWriter out = spec.commandLine().getOut();

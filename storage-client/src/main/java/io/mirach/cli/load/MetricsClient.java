@@ -1,6 +1,7 @@
 package io.mirach.cli.load;
 
 import io.mirach.admin.AdminClient;
+import io.mirach.load.MetricsPage;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.tls.Credentials;
 import java.io.IOException;

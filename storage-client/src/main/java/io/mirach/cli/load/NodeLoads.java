@@ -4,6 +4,8 @@ import io.mirach.admin.AdminClient;
 import io.mirach.admin.GatewayView;
 import io.mirach.admin.NodeSummary;
 import io.mirach.cli.CliClock;
+import io.mirach.load.MetricsPage;
+import io.mirach.load.NodeLoad;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.tls.Credentials;
 import java.util.ArrayList;
@@ -17,9 +19,6 @@ import java.util.function.Predicate;
 final class NodeLoads {
     /** Releases that do not count volumes on nodes do not have it. */
     private static final String NEWEST_METRIC = "mirach_stage_duration_seconds";
-
-    /** One node's, over its own interval: nodes answer at different times. */
-    record NodeLoad(String node, double seconds, MetricsPage page) {}
 
     /**
      * One that could not be counted in.

@@ -4,6 +4,7 @@ import io.mirach.cli.CliContext;
 import io.mirach.cli.ExitCode;
 import io.mirach.cli.LineWriter;
 import io.mirach.cli.Table;
+import io.mirach.load.VolumeLoad;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;

@@ -35,6 +35,7 @@ final class ApiRoutes {
         OwnRoutes.add(routes);
         ClusterRoutes.add(routes);
         DiskRoutes.add(routes.about("Disks"));
+        WatchRoutes.add(routes.about("Watching"));
         AccessRoutes.add(routes.about("Access"));
         SessionRoutes.add(routes.about("Access"));
         return routes;

@@ -26,6 +26,8 @@ import io.mirach.server.admin.volume.EncryptionAdmin;
 import io.mirach.server.admin.volume.SnapshotAdmin;
 import io.mirach.server.admin.volume.TrashAdmin;
 import io.mirach.server.admin.volume.VolumeAdmin;
+import io.mirach.server.admin.watch.RecentCounts;
+import io.mirach.server.admin.watch.WatchAdmin;
 import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.cluster.BlockQueries;
 import io.mirach.server.cluster.ClusterMap;
@@ -34,6 +36,7 @@ import io.mirach.server.cluster.HeartbeatReply;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.cluster.StoredBytesSurvey;
+import io.mirach.server.history.Recorder;
 import io.mirach.server.maintenance.Comparisons;
 import io.mirach.server.maintenance.Scrubs;
 import io.mirach.server.time.ClusterClock;
@@ -42,6 +45,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
@@ -62,6 +66,7 @@ public final class ClusterAdmin {
             AttachmentTerms terms,
             ClusterService service,
             StoredBytesSurvey survey,
+            Recorder recorder,
             BlockQueries blockQueries,
             Comparisons comparisons,
             Scrubs scrubs,
@@ -74,6 +79,7 @@ public final class ClusterAdmin {
     private final Parts parts;
     private final MetaLeader leader;
     private final Map<String, CompletableFuture<Void>> creationsUnderWay;
+    private final RecentCounts counts;
 
     public ClusterAdmin(Parts parts) {
         this(
@@ -86,21 +92,24 @@ public final class ClusterAdmin {
                         parts.scrubs(),
                         parts.clock(),
                         parts.connections()),
-                new ConcurrentHashMap<>());
+                new ConcurrentHashMap<>(),
+                new RecentCounts(() -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime())));
     }
 
     private ClusterAdmin(
             Parts parts,
             MetaLeader leader,
-            Map<String, CompletableFuture<Void>> creationsUnderWay) {
+            Map<String, CompletableFuture<Void>> creationsUnderWay,
+            RecentCounts counts) {
         this.parts = parts;
         this.leader = leader;
         this.creationsUnderWay = creationsUnderWay;
+        this.counts = counts;
     }
 
     /** See {@link MetaLeader#as}. */
     ClusterAdmin as(Caller caller, String action) {
-        return new ClusterAdmin(parts, leader.as(caller, action), creationsUnderWay);
+        return new ClusterAdmin(parts, leader.as(caller, action), creationsUnderWay, counts);
     }
 
     /** The cluster as this node knows it. */
@@ -138,6 +147,10 @@ public final class ClusterAdmin {
                 parts.lastAnswer(),
                 parts.clock(),
                 parts.outlook());
+    }
+
+    WatchAdmin watchAdmin() {
+        return new WatchAdmin(leader, statusAdmin(), parts.recorder(), parts.survey(), counts);
     }
 
     NodeAdmin nodeAdmin() {

@@ -1,7 +1,6 @@
 package io.mirach.server.chunk;
 
 import io.mirach.model.LayerId;
-import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.data.WriteIdentity;
 import io.mirach.raft.EntryPlace;
@@ -352,9 +351,9 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
         return new StoredCount(store, tables);
     }
 
-    /** The same for the total of one volume. */
-    public StoredCount countStored(VolumeId volume) {
-        return new StoredCount(store, tables, volume);
+    /** The same for some volumes. */
+    public StoredCount countStored(StoredCount.Scope scope) {
+        return new StoredCount(store, tables, scope);
     }
 
     /** The state as it is now, for another replica; for any thread. */

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.Set;
 
 /**
  * Counts what each volume stores in one replica, and who reads it, by the extent records alone:
@@ -50,32 +51,43 @@ public final class StoredCount {
     }
 
     /**
-     * Of one volume alone. Its readers may be any number of clones, so nobody is named as a reader.
+     * Some volumes to count instead of all.
+     *
+     * @param byReaders whether it matters who reads their blocks. Then the parents of clones must
+     *     be among them, and all other clones are walked too
      */
-    StoredCount(ChunkStore store, GroupTables tables, VolumeId volume) {
+    public record Scope(Set<VolumeId> volumes, boolean byReaders) {}
+
+    StoredCount(ChunkStore store, GroupTables tables, Scope scope) {
         this.store = store;
         this.tables = tables;
-        this.left = Collections.emptyIterator();
-        tables.volume(volume)
-                .ifPresent(
-                        state -> {
-                            shares.put(volume, StoredShares.NONE);
-                            List<LayerTree.Layer> own =
-                                    state.layers()
-                                            .all()
-                                            .map(
-                                                    layer ->
-                                                            new LayerTree.Layer(
-                                                                    layer.layer(),
-                                                                    OptionalInt.empty(),
-                                                                    LayerTree.NOBODY))
-                                            .toList();
-                            own.forEach(layer -> owners.put(layer.layer(), volume));
-                            families.add(
-                                    new Family(
-                                            new LayerTree(own, readers::join),
-                                            state.volume().blocksPerExtent()));
-                        });
+        List<VolumeState> states =
+                scope.volumes().stream().flatMap(id -> tables.volume(id).stream()).toList();
+        if (scope.byReaders()) {
+            this.left = states.iterator();
+        } else {
+            this.left = Collections.emptyIterator();
+            states.forEach(this::beginAlone);
+        }
+    }
+
+    /** Its readers may be any number of clones, so nobody is named as a reader. */
+    private void beginAlone(VolumeState state) {
+        VolumeId volume = state.volume().volume();
+        shares.put(volume, StoredShares.NONE);
+        List<LayerTree.Layer> own =
+                state.layers()
+                        .all()
+                        .map(
+                                layer ->
+                                        new LayerTree.Layer(
+                                                layer.layer(),
+                                                OptionalInt.empty(),
+                                                LayerTree.NOBODY))
+                        .toList();
+        own.forEach(layer -> owners.put(layer.layer(), volume));
+        families.add(
+                new Family(new LayerTree(own, readers::join), state.volume().blocksPerExtent()));
     }
 
     /** Finds the families whose bottom layers are this volume's. */

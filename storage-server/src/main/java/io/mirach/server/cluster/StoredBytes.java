@@ -2,6 +2,7 @@ package io.mirach.server.cluster;
 
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.VolumeId;
+import io.mirach.server.chunk.StoredCount;
 import io.mirach.server.store.StoredShares;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,12 +29,14 @@ public record StoredBytes(List<OfGroup> groups, Optional<VolumeId> next) {
      *     empty for all
      * @param snapshotsOf the volumes whose snapshots are told apart; empty for all
      * @param from the first volume of a page; empty for one answer of any length
+     * @param scope what needs to be counted; releases below level 4 count all
      */
     public record Query(
             List<PlacementGroupId> groups,
             Optional<Set<VolumeId>> totalsOf,
             Optional<Set<VolumeId>> snapshotsOf,
-            Optional<VolumeId> from) {
+            Optional<VolumeId> from,
+            Optional<StoredCount.Scope> scope) {
         // Volumes and snapshots. So many fit a frame.
         private static final int PAGE_ENTRIES = 16_384;
 
@@ -42,12 +45,15 @@ public record StoredBytes(List<OfGroup> groups, Optional<VolumeId> next) {
         }
 
         Query page(List<PlacementGroupId> ofNode, VolumeId first) {
-            return new Query(ofNode, totalsOf, snapshotsOf, Optional.of(first));
+            return new Query(ofNode, totalsOf, snapshotsOf, Optional.of(first), scope);
         }
 
-        /** The volume, if no other needs to be counted. */
-        public Optional<VolumeId> only() {
-            return totalsOf.filter(ids -> ids.size() == 1).map(ids -> ids.iterator().next());
+        /** Empty if all volumes are to be counted. */
+        public Optional<StoredCount.Scope> only() {
+            return scope.or(
+                    () ->
+                            totalsOf.filter(ids -> ids.size() == 1)
+                                    .map(ids -> new StoredCount.Scope(ids, false)));
         }
 
         /** What this asks for, of all that was counted. */
@@ -56,7 +62,9 @@ public record StoredBytes(List<OfGroup> groups, Optional<VolumeId> next) {
             Map<PlacementGroupId, List<OfVolume>> told = new TreeMap<>();
             counted.forEach(
                     (group, shares) -> {
-                        ids.addAll(totalsOf.orElseGet(shares::keySet));
+                        ids.addAll(
+                                totalsOf.or(() -> scope.map(StoredCount.Scope::volumes))
+                                        .orElseGet(shares::keySet));
                         told.put(group, new ArrayList<>());
                     });
             from.ifPresent(first -> ids.headSet(first).clear());
@@ -65,7 +73,7 @@ public record StoredBytes(List<OfGroup> groups, Optional<VolumeId> next) {
                 boolean apart = snapshotsOf.map(some -> some.contains(id)).orElse(true);
                 for (Map.Entry<PlacementGroupId, List<OfVolume>> group : told.entrySet()) {
                     StoredShares shares = counted.get(group.getKey()).get(id);
-                    if (shares != null) {
+                    if (shares != null && (totalsOf.isEmpty() || shares.totalBytes() > 0)) {
                         group.getValue()
                                 .add(new OfVolume(id, apart ? shares : shares.snapshotsTogether()));
                         entries += 1 + (apart ? shares.snapshotBytes().size() : 0);
@@ -80,7 +88,7 @@ public record StoredBytes(List<OfGroup> groups, Optional<VolumeId> next) {
         }
     }
 
-    /** Every volume that a group knows, once. */
+    /** Every volume that a group knows, once. A question for totals gets no empty ones. */
     public record OfGroup(PlacementGroupId group, List<OfVolume> volumes) {
         public OfGroup {
             Objects.requireNonNull(group, "group");

@@ -1,6 +1,7 @@
 package io.mirach.server.cluster;
 
 import io.mirach.model.ClusterImage;
+import io.mirach.model.Origin;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Replica;
@@ -10,6 +11,7 @@ import io.mirach.model.VolumeId;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.Opcode;
 import io.mirach.raft.ReplicaStatus;
+import io.mirach.server.chunk.StoredCount;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.time.Duration;
@@ -55,6 +57,15 @@ public final class StoredBytesSurvey {
      */
     public CompletableFuture<Map<VolumeId, Long>> take(
             ClusterImage image, Collection<Volume> volumes) {
+        return take(image, volumes, false);
+    }
+
+    /**
+     * @param alone whether nodes count these volumes alone. Else they count all, and use that for
+     *     other questions too
+     */
+    public CompletableFuture<Map<VolumeId, Long>> take(
+            ClusterImage image, Collection<Volume> volumes, boolean alone) {
         Set<PlacementGroupId> groups = new HashSet<>();
         volumes.forEach(volume -> groups.addAll(volume.slots()));
         Set<VolumeId> ids = volumes.stream().map(Volume::id).collect(Collectors.toSet());
@@ -64,7 +75,10 @@ public final class StoredBytesSurvey {
                                 List.copyOf(groups),
                                 Optional.of(ids),
                                 Optional.of(Set.of()),
-                                Optional.empty()))
+                                Optional.empty(),
+                                alone
+                                        ? Optional.of(new StoredCount.Scope(ids, false))
+                                        : Optional.empty()))
                 .thenApply(answer -> sums(volumes, answer));
     }
 
@@ -83,7 +97,29 @@ public final class StoredBytesSurvey {
                         List.copyOf(groups),
                         Optional.empty(),
                         Optional.of(snapshotsOf),
+                        Optional.empty(),
                         Optional.empty()));
+    }
+
+    /** The same of a volume, its snapshots and some of its clones. */
+    public CompletableFuture<StoredBytes> askFamily(
+            ClusterImage image, Volume volume, List<Volume> clones) {
+        Set<PlacementGroupId> groups = new HashSet<>(volume.slots());
+        Set<VolumeId> family =
+                clones.stream().map(Volume::id).collect(Collectors.toCollection(HashSet::new));
+        Optional<Volume> next = Optional.of(volume);
+        while (next.isPresent()) {
+            family.add(next.get().id());
+            next = next.get().origin().map(Origin::volume).flatMap(image.volumes()::find);
+        }
+        return ask(
+                image,
+                new StoredBytes.Query(
+                        List.copyOf(groups),
+                        Optional.empty(),
+                        Optional.of(Set.of(volume.id())),
+                        Optional.empty(),
+                        Optional.of(new StoredCount.Scope(family, true))));
     }
 
     private CompletableFuture<StoredBytes> ask(ClusterImage image, StoredBytes.Query query) {

@@ -2,6 +2,7 @@ package io.mirach.server.node;
 
 import io.mirach.admin.ClusterView;
 import io.mirach.client.transport.EventLoops;
+import io.mirach.client.transport.Pulse;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
@@ -20,6 +21,7 @@ import io.mirach.server.cluster.ClusterMap;
 import io.mirach.server.cluster.HeartbeatReply;
 import io.mirach.server.cluster.MapFollowing;
 import io.mirach.server.cluster.MetaGroup;
+import io.mirach.server.history.Recorder;
 import io.mirach.server.metadata.LevelCommand;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaReply;
@@ -174,6 +176,11 @@ public final class ClusterMember implements AutoCloseable {
         securityServices.start(threads.keys);
         recovery.start(heartbeats::isUnanswered);
         metaServices.reconciler().start();
+        Pulse.start(
+                threads.history,
+                Recorder.INTERVAL,
+                Recorder.INTERVAL,
+                () -> metaServices.recorder().tick(meta.leads()));
         new MapFollowing(
                         links.map(),
                         links.addresses(),
@@ -201,6 +208,7 @@ public final class ClusterMember implements AutoCloseable {
         handlers.replaceAll(metrics.requests()::measured);
         handlers.putAll(securityServices.handlers());
         handlers.putAll(recovery.handlers());
+        handlers.putAll(metaServices.recorder().handlers(metrics::takeLoad));
         handlers.putAll(replicas.leaseHandlers());
         return NativeServer.start(
                 NativeServerConfig.at(config.nativeAddress()),

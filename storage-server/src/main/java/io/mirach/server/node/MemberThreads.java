@@ -16,6 +16,7 @@ final class MemberThreads implements AutoCloseable {
     final ScheduledThreadPoolExecutor reconcile = thread("mirach-reconcile");
     final ScheduledThreadPoolExecutor count = thread("mirach-count");
     final ScheduledThreadPoolExecutor keys = thread("mirach-keys");
+    final ScheduledThreadPoolExecutor history = thread("mirach-history");
     final ExecutorService forwarding =
             Executors.newFixedThreadPool(2, new DefaultThreadFactory("mirach-forward", true));
 
@@ -29,7 +30,8 @@ final class MemberThreads implements AutoCloseable {
 
     /** Interrupts them and does not wait. */
     void stop() {
-        for (ExecutorService thread : List.of(reconcile, node, map, count, keys, forwarding)) {
+        for (ExecutorService thread :
+                List.of(reconcile, node, map, count, keys, history, forwarding)) {
             thread.shutdownNow();
         }
     }

@@ -14,6 +14,7 @@ import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.cluster.SealTerms;
 import io.mirach.server.cluster.StoredBytesSurvey;
+import io.mirach.server.history.Recorder;
 import io.mirach.server.maintenance.Certification;
 import io.mirach.server.maintenance.Comparisons;
 import io.mirach.server.maintenance.MissedDeletions;
@@ -54,6 +55,7 @@ final class MetaServices implements MetadataStateMachine.Listener {
     private final Comparisons comparisons;
     private final Scrubs scrubs;
     private final StoredBytesSurvey survey;
+    private final Recorder recorder;
     private final ClusterService service;
     private final MetaLeadership leadership;
     private final Stocktaking stocktaking;
@@ -94,6 +96,14 @@ final class MetaServices implements MetadataStateMachine.Listener {
                         config.replication().scrubEvery(),
                         System::nanoTime);
         this.survey = new StoredBytesSurvey(links.connections()::request, observations);
+        this.recorder =
+                new Recorder(
+                        self.name(),
+                        links.map()::topology,
+                        observations,
+                        links.connections()::request,
+                        links.security().clock()::millis,
+                        threads.history);
         MissedDeletions missedDeletions =
                 new MissedDeletions(
                         links.map()::image,
@@ -140,6 +150,7 @@ final class MetaServices implements MetadataStateMachine.Listener {
                         terms,
                         service,
                         survey,
+                        recorder,
                         new BlockQueries(links.routing()),
                         comparisons,
                         scrubs,
@@ -159,6 +170,10 @@ final class MetaServices implements MetadataStateMachine.Listener {
         MetaState state = meta.state();
         stocktaking.tend(state, observations);
         return leadership.plan(links.map().image(), state.recovery());
+    }
+
+    Recorder recorder() {
+        return recorder;
     }
 
     Reconciler reconciler() {

@@ -38,12 +38,14 @@ final class StoredCounts {
     private static final long WAIT_MS = 1_500;
     // Some milliseconds of work; then a pause so many times as long.
     private static final int EXTENTS_PER_STEP = 4096;
+    private static final long SHORTEST_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final int PAUSE_FACTOR = 4;
 
     private static final int COUNTS_KEPT = 4096;
+    private static final int SCOPED_VOLUMES_KEPT = 65_536;
 
-    /** All volumes of a group, or one. */
-    private record Subject(PlacementGroupId group, Optional<VolumeId> volume) {}
+    /** All volumes of a group, or some. */
+    private record Subject(PlacementGroupId group, Optional<StoredCount.Scope> scope) {}
 
     private record Counted(
             ChunkStateMachine machine,
@@ -114,7 +116,7 @@ final class StoredCounts {
                             step(
                                     subject,
                                     begun,
-                                    subject.volume()
+                                    subject.scope()
                                             .map(machine.get()::countStored)
                                             .orElseGet(machine.get()::countStored)),
                     0);
@@ -133,9 +135,7 @@ final class StoredCounts {
     private void step(Subject subject, Counted begun, StoredCount count) {
         long from = nanoTime.getAsLong();
         try {
-            if (chunks.readAside(
-                            subject.group(), begun.machine(), () -> count.step(EXTENTS_PER_STEP))
-                    .join()) {
+            if (chunks.readAside(subject.group(), begun.machine(), () -> countOn(count)).join()) {
                 ended(
                         subject,
                         Optional.of(
@@ -143,7 +143,7 @@ final class StoredCounts {
                                         begun.machine(),
                                         begun.appliedIndex(),
                                         begun.atNanos(),
-                                        count.shares())));
+                                        asked(subject, count.shares()))));
                 return;
             }
         } catch (RuntimeException e) {
@@ -156,11 +156,41 @@ final class StoredCounts {
         later(subject, () -> step(subject, begun, count), pauseNanos);
     }
 
+    /** A small volume takes less time than the way to a reader and back. */
+    private boolean countOn(StoredCount count) {
+        long from = nanoTime.getAsLong();
+        while (!count.step(EXTENTS_PER_STEP)) {
+            if (nanoTime.getAsLong() - from >= SHORTEST_STEP_NANOS) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** A family may have thousands of other clones. */
+    private static Map<VolumeId, StoredShares> asked(
+            Subject subject, Map<VolumeId, StoredShares> counted) {
+        return subject.scope()
+                .map(
+                        scope ->
+                                scope.volumes().stream()
+                                        .filter(counted::containsKey)
+                                        .collect(Collectors.toMap(id -> id, counted::get)))
+                .orElse(counted);
+    }
+
+    private int scopedVolumes() {
+        return newest.entrySet().stream()
+                .filter(each -> each.getKey().scope().isPresent())
+                .mapToInt(each -> each.getValue().shares().size())
+                .sum();
+    }
+
     private void ended(Subject subject, Optional<Counted> counted) {
         CompletableFuture<Void> waiting;
         synchronized (this) {
             counted.ifPresent(result -> newest.put(subject, result));
-            if (newest.size() > COUNTS_KEPT) {
+            while (newest.size() > COUNTS_KEPT || scopedVolumes() > SCOPED_VOLUMES_KEPT) {
                 newest.remove(newest.keySet().iterator().next());
             }
             waiting = underWay.remove(subject);

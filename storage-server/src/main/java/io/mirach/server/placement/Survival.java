@@ -4,12 +4,15 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.StorageNode;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** What would be left of the groups if a node were lost now. Pure. */
 public final class Survival {
@@ -50,10 +53,38 @@ public final class Survival {
                                     false));
                 }
             } else if (votes(image, view.get(), node)) {
-                groups.add(left(image, group, view.get(), node));
+                groups.add(left(group, view.get(), dir -> isOn(image, dir, node)));
             }
         }
         return groups;
+    }
+
+    /**
+     * The failure domains without which a group would not be served.
+     *
+     * @param domainOf such as a node's name or its zone
+     */
+    public static Set<String> needed(
+            ClusterImage image, ClusterSight sight, Function<StorageNode, String> domainOf) {
+        Set<String> needed = new HashSet<>();
+        Function<UUID, Optional<String>> domain = dir -> image.nodeOfDataDir(dir).map(domainOf);
+        for (GroupInSight group : GroupInSight.all(image, sight)) {
+            if (group.known().isEmpty()) {
+                group.replicaSet().holders().stream()
+                        .flatMap(holder -> Stream.ofNullable(image.nodes().get(holder.node())))
+                        .map(domainOf)
+                        .forEach(needed::add);
+                continue;
+            }
+            LeaderView view = group.known().get();
+            for (UUID voter : view.members().voters()) {
+                Optional<String> lost = domain.apply(voter);
+                if (!left(group, view, dir -> domain.apply(dir).equals(lost)).survives()) {
+                    lost.ifPresent(needed::add);
+                }
+            }
+        }
+        return needed;
     }
 
     /**
@@ -87,12 +118,11 @@ public final class Survival {
         return view.members().voters().stream().anyMatch(dir -> isOn(image, dir, node));
     }
 
-    private static Group left(
-            ClusterImage image, GroupInSight group, LeaderView view, String node) {
+    private static Group left(GroupInSight group, LeaderView view, Predicate<UUID> lost) {
         Set<UUID> voters = view.members().voters();
         long left =
                 voters.stream()
-                        .filter(dir -> !isOn(image, dir, node))
+                        .filter(lost.negate())
                         .filter(view.members()::isSound)
                         .filter(view::isCurrent)
                         .count();
@@ -100,7 +130,7 @@ public final class Survival {
                 group.group().placementGroup(),
                 (int) left,
                 voters.size() / 2 + 1,
-                isOn(image, view.leader(), node));
+                lost.test(view.leader()));
     }
 
     private static boolean isOn(ClusterImage image, UUID dataDir, String node) {

@@ -9,9 +9,12 @@ import io.mirach.raft.RaftMemory;
 import io.mirach.server.chunk.VolumeTimes;
 import io.mirach.server.cluster.ClusterMap;
 import io.mirach.server.cluster.VolumeHeads;
+import io.mirach.server.history.LoadReport;
 import io.netty.util.internal.PlatformDependent;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -26,6 +29,9 @@ public final class NodeMetrics implements AutoCloseable {
     private final Metrics metrics = Metrics.ofThisProcess();
     private final RequestMetrics requests = new RequestMetrics(metrics);
     private Optional<Metrics.Beans> beans = Optional.empty();
+    private final Map<String, StageMetrics> stages = new ConcurrentHashMap<>();
+    private volatile Supplier<List<LoadReport.Row>> served = List::of;
+    private long reportedNanos = System.nanoTime();
 
     public RequestMetrics requests() {
         return requests;
@@ -33,7 +39,7 @@ public final class NodeMetrics implements AutoCloseable {
 
     /** Measures where the time of writes goes in the groups that a data dir leads. */
     public CommandTimes stages(String dir) {
-        return new StageMetrics(metrics, dir);
+        return stages.computeIfAbsent(dir, first -> new StageMetrics(metrics, dir));
     }
 
     /**
@@ -49,7 +55,19 @@ public final class NodeMetrics implements AutoCloseable {
                         volumes.checkNames(
                                 image.volumes().changedSince(last.getAndSet(image).volumes())));
         mapThread.scheduleWithFixedDelay(volumes::checkNames, 1, 1, TimeUnit.MINUTES);
+        served = volumes::takeUnreported;
         return volumes;
+    }
+
+    /** What this node has served since the last call. For one thread. */
+    public LoadReport takeLoad(int maxRows) {
+        long before = reportedNanos;
+        reportedNanos = System.nanoTime();
+        return LoadReport.of(
+                (reportedNanos - before) / 1e9,
+                served.get(),
+                stages.values().stream().flatMap(StageMetrics::takeUnreported).toList(),
+                maxRows);
     }
 
     /**

@@ -5,6 +5,10 @@ import com.codahale.metrics.Timer;
 import io.mirach.metrics.Metrics;
 import io.mirach.model.VolumeId;
 import io.mirach.server.chunk.VolumeTimes;
+import io.mirach.server.history.LoadReport;
+import io.mirach.server.history.Tally;
+import io.mirach.server.store.format.LayerWork.Kind;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -21,7 +25,11 @@ import java.util.function.Function;
  */
 final class VolumeMetrics implements VolumeTimes {
     /** One kind of request to one volume. */
-    private record Measured(String name, Timer time, Counter bytes) {}
+    private record Measured(String name, Timer time, Counter bytes, Unreported unreported) {
+        Tally take() {
+            return unreported.take(time, bytes.getCount());
+        }
+    }
 
     private final Metrics metrics;
     private final Function<List<VolumeId>, CompletableFuture<Map<VolumeId, String>>> lookUp;
@@ -89,7 +97,21 @@ final class VolumeMetrics implements VolumeTimes {
                 metrics.counter(
                         "mirach_volume_bytes_total",
                         "Bytes of a volume that this node read, wrote or zeroed for clients.",
-                        labels));
+                        labels),
+                new Unreported());
+    }
+
+    /** What was served since the last call. For one thread. */
+    List<LoadReport.Row> takeUnreported() {
+        List<LoadReport.Row> rows = new ArrayList<>();
+        for (Kind kind : Kind.values()) {
+            measured.get(kind)
+                    .forEach(
+                            (id, known) ->
+                                    rows.add(new LoadReport.Row(id.value(), kind, known.take())));
+        }
+        rows.removeIf(row -> row.tally().count() == 0);
+        return rows;
     }
 
     /** Forgets the volumes that are gone or have another name. */

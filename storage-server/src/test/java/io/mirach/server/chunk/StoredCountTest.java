@@ -17,6 +17,7 @@ import io.netty.buffer.ByteBuf;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -55,12 +56,30 @@ class StoredCountTest {
         count.shares()
                 .forEach(
                         (volume, shares) -> {
-                            StoredCount alone = replica.machine.countStored(volume);
+                            StoredCount alone =
+                                    replica.machine.countStored(
+                                            new StoredCount.Scope(Set.of(volume), false));
                             assertThat(alone.step(100)).isTrue();
                             assertThat(alone.shares().get(volume).totalBytes())
                                     .as("%s alone", volume)
                                     .isEqualTo(shares.totalBytes());
                         });
+        Set<VolumeId> all = count.shares().keySet();
+        assertThat(count(new StoredCount.Scope(all, true))).isEqualTo(count.shares());
+        assertThat(count(new StoredCount.Scope(all, false)))
+                .containsOnlyKeys(all)
+                .allSatisfy(
+                        (volume, shares) ->
+                                assertThat(shares.totalBytes())
+                                        .isEqualTo(count.shares().get(volume).totalBytes()));
+        return count.shares();
+    }
+
+    private Map<VolumeId, StoredShares> count(StoredCount.Scope scope) {
+        StoredCount count = replica.machine.countStored(scope);
+        for (int steps = 1; !count.step(1); steps++) {
+            assertThat(steps).as("steps").isLessThan(100);
+        }
         return count.shares();
     }
 

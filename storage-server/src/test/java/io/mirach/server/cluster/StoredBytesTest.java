@@ -28,6 +28,7 @@ class StoredBytesTest {
                     List.of(GROUP),
                     Optional.empty(),
                     Optional.of(Set.of(new VolumeId(1))),
+                    Optional.empty(),
                     Optional.empty());
 
     @Test

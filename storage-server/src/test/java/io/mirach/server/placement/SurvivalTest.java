@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.ClusterImage;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.StorageNode;
 import io.mirach.server.metadata.GroupCommand;
 import io.mirach.server.metadata.MetaFixtures;
 import java.util.List;
@@ -53,7 +54,22 @@ class SurvivalTest {
     }
 
     private static boolean survives(String node, LeaderView view) {
-        return without(node, view).stream().allMatch(Survival.Group::survives);
+        boolean survives = without(node, view).stream().allMatch(Survival.Group::survives);
+        assertThat(Survival.needed(IMAGE, sight(view), StorageNode::name).contains(node))
+                .isNotEqualTo(survives);
+        return survives;
+    }
+
+    @Test
+    void aZoneWithTwoOfThreeVotesIsNeeded() {
+        ClusterSight whole = sight(view(dirs(1, 2, 3), Set.of(), dirs(1, 2, 3)));
+
+        assertThat(
+                        Survival.needed(
+                                IMAGE,
+                                whole,
+                                node -> node.name().equals("node-1") ? "east" : "west"))
+                .containsExactly("west");
     }
 
     @Test

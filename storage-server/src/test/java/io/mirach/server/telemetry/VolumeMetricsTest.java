@@ -84,4 +84,17 @@ class VolumeMetricsTest {
                         "mirach_stage_duration_seconds_sum{dir=\"/data/a\",stage=\"sync\"} 0.04",
                         "mirach_stage_duration_seconds_count{dir=\"/data/a\",stage=\"apply\"} 2");
     }
+
+    @Test
+    void eachRequestIsReportedOnce() {
+        volumes.answered(volume, Kind.READ, 4096, System.nanoTime());
+        volumes.answered(volume, Kind.WRITE, 4096, System.nanoTime());
+        assertThat(volumes.takeUnreported()).hasSize(2);
+
+        volumes.answered(volume, Kind.WRITE, 4096, System.nanoTime());
+
+        assertThat(volumes.takeUnreported())
+                .extracting(row -> row.kind() + " " + row.tally().count())
+                .containsExactly("WRITE 1");
+    }
 }

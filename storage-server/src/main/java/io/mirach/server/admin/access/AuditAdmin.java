@@ -24,12 +24,14 @@ public final class AuditAdmin {
     }
 
     /** The oldest first. A tenant gets those of its project. */
-    public Stream<AuditRecord> records(Paging paging) {
+    public Stream<AuditRecord> records() {
         leader.security();
         AuditLog log = leader.state().audit();
-        return paging.of(
-                leader.caller().tenant().map(log::ofProject).orElseGet(() -> log.after(0)),
-                record -> new Paging.Cursor("record", record.number()));
+        return leader.caller().tenant().map(log::ofProject).orElseGet(() -> log.after(0));
+    }
+
+    public Stream<AuditRecord> records(Paging paging) {
+        return paging.of(records(), record -> new Paging.Cursor("record", record.number()));
     }
 
     public AuditHeadsView heads() {

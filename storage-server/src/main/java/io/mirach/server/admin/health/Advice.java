@@ -5,6 +5,7 @@ import io.mirach.admin.NodeSummary;
 import io.mirach.admin.StatusView;
 import io.mirach.admin.StatusView.Health;
 import io.mirach.admin.UpgradeView;
+import io.mirach.admin.watch.Problem;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.NodeDuty;
 import io.mirach.model.StorageNode;
@@ -15,6 +16,8 @@ import io.mirach.server.placement.Survival;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 
 /** Says what an administrator should do next, and what happens by itself. */
 public final class Advice {
@@ -24,7 +27,7 @@ public final class Advice {
     private final long replaceAfterMs;
     private final List<AdviceView.Item> items = new ArrayList<>();
 
-    private Advice(StatusView status, ClusterImage image, Outlook outlook) {
+    Advice(StatusView status, ClusterImage image, Outlook outlook) {
         this.status = status;
         this.image = image;
         this.sight = outlook.sight(image);
@@ -35,31 +38,62 @@ public final class Advice {
         return new Advice(status, image, outlook).view();
     }
 
-    private AdviceView view() {
+    /** The reasons of the status, each with what happens by itself. */
+    List<Problem> problems() {
+        List<Problem> problems = new ArrayList<>();
+        for (NodeSummary node : status.nodes()) {
+            absence(node)
+                    .ifPresent(
+                            item ->
+                                    problems.add(
+                                            new Problem(
+                                                    item.severity(),
+                                                    "NODE_DOWN",
+                                                    item.finding(),
+                                                    item.command(),
+                                                    item.effect(),
+                                                    List.of())));
+        }
+        for (StatusView.Reason reason : status.reasons()) {
+            if (!reason.code().equals("NODE_DOWN")) {
+                problems.add(
+                        new Problem(
+                                reason.severity(),
+                                reason.code(),
+                                reason.detail(),
+                                remedy(reason),
+                                effect(reason),
+                                reason.items()));
+            }
+        }
+        problems.sort(Comparator.comparing(Problem::severity).reversed());
+        return problems;
+    }
+
+    AdviceView view() {
         for (StatusView.Reason reason : status.reasons()) {
             if (reason.code().equals("NODE_DOWN")) {
                 continue; // Below, with what happens by itself.
             }
             items.add(
                     new AdviceView.Item(
-                            reason.severity(),
-                            reason.detail(),
-                            reason.code().equals("REPLICA_MISSING") ? "" : reason.remedy(),
-                            effect(reason)));
+                            reason.severity(), reason.detail(), remedy(reason), effect(reason)));
         }
+        Set<String> needed = Survival.needed(image, sight, StorageNode::name);
         List<String> survivable =
                 image.nodes().keySet().stream()
                         .sorted()
-                        .filter(
-                                node ->
-                                        Survival.without(image, sight, node).stream()
-                                                .allMatch(Survival.Group::survives))
+                        .filter(node -> !needed.contains(node))
                         .toList();
-        status.nodes().forEach(this::judge);
+        status.nodes().forEach(node -> absence(node).ifPresent(items::add));
         status.upgrade().filter(view -> !view.upToDate()).ifPresent(this::judge);
         judgeSpareNodes();
         items.sort(Comparator.comparing(AdviceView.Item::severity).reversed());
         return new AdviceView(items, survivable);
+    }
+
+    private static String remedy(StatusView.Reason reason) {
+        return reason.code().equals("REPLICA_MISSING") ? "" : reason.remedy();
     }
 
     private static String effect(StatusView.Reason reason) {
@@ -73,11 +107,11 @@ public final class Advice {
         };
     }
 
-    private void judge(NodeSummary node) {
+    private Optional<AdviceView.Item> absence(NodeSummary node) {
         boolean down = node.state() == NodeSummary.State.DOWN;
         boolean expected = node.maintenanceLeftMs() > 0 || node.duty() == NodeDuty.State.JOINING;
         if (down && !expected) {
-            items.add(
+            return Optional.of(
                     new AdviceView.Item(
                             Health.WARN,
                             "node "
@@ -90,6 +124,7 @@ public final class Advice {
                             HealthReport.startCommand(node),
                             node.replicas() == 0 ? "" : replacement(node)));
         }
+        return Optional.empty();
     }
 
     private void judge(UpgradeView upgrade) {

@@ -1,5 +1,6 @@
 package io.mirach.server.admin.health;
 
+import io.mirach.admin.AttachmentView;
 import io.mirach.admin.DfView;
 import io.mirach.admin.GatewayView;
 import io.mirach.admin.NodeSummary;
@@ -35,7 +36,13 @@ final class HealthReport {
     }
 
     static StatusView of(ClusterImage image, ClusterReports reports, Optional<String> metaLeader) {
-        return new HealthReport(image, reports).status(metaLeader);
+        return new HealthReport(image, reports).status(metaLeader, reports.attachments());
+    }
+
+    /** Without the attachments, which are most of a large cluster's status. */
+    static StatusView brief(
+            ClusterImage image, ClusterReports reports, Optional<String> metaLeader) {
+        return new HealthReport(image, reports).status(metaLeader, List.of());
     }
 
     private static Optional<StatusView.Copying> copying(List<PgView> groups) {
@@ -58,7 +65,7 @@ final class HealthReport {
                         running.stream().mapToLong(PgView.Backfill::secondsLeft).max().orElse(-1)));
     }
 
-    private StatusView status(Optional<String> metaLeader) {
+    private StatusView status(Optional<String> metaLeader, List<AttachmentView> attachments) {
         List<NodeSummary> nodes = reports.nodes();
         List<PgView> all = reports.placementGroups();
         List<GatewayView> gateways = reports.gateways();
@@ -74,7 +81,7 @@ final class HealthReport {
         gateways.forEach(this::judgeGateway);
         gateways.forEach(this::judgeEnded);
         image.volumes().values().stream()
-                .filter(Volume::exists)
+                .filter(volume -> volume.exists() && reports.scheduleLateMs(volume).isPresent())
                 .sorted(Comparator.comparing(Volume::name))
                 .forEach(this::judgeSchedule);
         List<Reason> found = reasons.sorted();
@@ -102,7 +109,7 @@ final class HealthReport {
                                         .count(),
                         reports.space().provisionedBytes()),
                 gateways,
-                reports.attachments());
+                attachments);
     }
 
     private static int count(List<PgView> groups, PgView.Condition condition) {

@@ -12,7 +12,9 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,6 +53,11 @@ public final class LostWrites {
                                                 .anyMatch(r -> r.replaced().contains(raftGroupId)))
                 .map(group -> group.id().value())
                 .findFirst();
+    }
+
+    /** The numbers of the groups. */
+    Set<Integer> groups() {
+        return witnesses.stream().map(Witness::pg).collect(Collectors.toSet());
     }
 
     void judge(HealthReasons reasons) {

@@ -153,8 +153,23 @@ public final class StatusAdmin {
     public StatusView status() throws InterruptedException {
         leader.awaitObserved();
         ClusterImage image = leader.readyImage();
-        return HealthReport.of(image, leader.reports(image), leader.name(image))
-                .withReasons(
+        return completed(image, HealthReport.of(image, leader.reports(image), leader.name(image)));
+    }
+
+    /** The whole cluster, in answers that do not grow with its volumes. */
+    public Overview overview() throws InterruptedException {
+        leader.awaitObserved();
+        ClusterImage image = leader.readyImage();
+        ClusterReports reports = leader.reports(image);
+        return new Overview(
+                image,
+                reports,
+                outlook,
+                completed(image, HealthReport.brief(image, reports, leader.name(image))));
+    }
+
+    private StatusView completed(ClusterImage image, StatusView status) {
+        return status.withReasons(
                         new DiskHealth(image, leader.level().inForce(), outlook.replaceAfterMs())
                                 .of(new DiskReports(image, observations, outlook).all()))
                 .withReasons(ClockHealth.of(clock.time(), clock.differing()))

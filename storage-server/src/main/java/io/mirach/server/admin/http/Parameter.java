@@ -5,8 +5,14 @@ import java.util.Locale;
 
 /** What a query can have. Each {@link Route} names those that it takes. */
 public enum Parameter {
+    /** Only what the user, gateway or node of this name did. */
+    ACTOR(Type.TEXT, 0),
     /** Begin behind this: a name, or the place that the header {@code Link} gave. */
     AFTER(Type.TEXT, ClusterLevel.MAP_IN_PARTS),
+    /** Where to go on: the {@code next} of the page before. */
+    BEFORE(Type.NUMBER, 0),
+    /** The length of the page, from 1 to 1,000; else 50. */
+    COUNT(Type.NUMBER, 0),
     /** Delete it although it has clones. Its blocks stay while they need them. */
     DEFERRED(Type.BOOLEAN, 1),
     /** Recover from no replica: the group begins without data. */
@@ -17,6 +23,8 @@ public enum Parameter {
     FROM(Type.TEXT, 0),
     /** The gateway's name. */
     GATEWAY(Type.TEXT, 0),
+    /** Only volumes of this health: OK, WARN or ERROR. */
+    HEALTH(Type.TEXT, 0),
     /** The volume's id, if several in the trash had that name. */
     ID(Type.NUMBER, 0),
     // An older node that passes a page on drops its link, and the list would seem to end there.
@@ -26,6 +34,22 @@ public enum Parameter {
     NOW(Type.BOOLEAN, 0),
     /** Where to go on, in bytes. */
     OFFSET(Type.NUMBER, 0),
+    /** Only what belongs to this project. */
+    PROJECT(Type.TEXT, 0),
+    /** Words that must all occur, in any case. */
+    Q(Type.TEXT, 0),
+    /** Only what was refused. */
+    REFUSED(Type.BOOLEAN, 0),
+    /** Reverse the order. */
+    REVERSE(Type.BOOLEAN, 0),
+    /** Only what is later than this, in milliseconds since 1970. */
+    SINCE(Type.NUMBER, 0),
+    /** How many matches come before the page. */
+    SKIP(Type.NUMBER, 0),
+    /** By name, which is the default; or the highest first by size, use, load (IOPS) or created. */
+    SORT(Type.TEXT, 0),
+    /** Only volumes with this tag: KEY or KEY=VALUE. It may be given several times. */
+    TAG(Type.TEXT, 0),
     /** A newer snapshot to compare with; else the volume as it is now. */
     TO(Type.TEXT, 0),
     /**

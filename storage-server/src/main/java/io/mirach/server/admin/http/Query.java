@@ -26,6 +26,9 @@ public final class Query {
     // Below what a node waits for the leader that it passed a request on to.
     private static final Duration MAX_WAIT = Duration.ofSeconds(60);
 
+    private static final long DEFAULT_COUNT = 50;
+    private static final long MAX_COUNT = 1_000;
+
     private record Pair(String name, String value) {}
 
     private final List<Parameter> declared;
@@ -128,11 +131,48 @@ public final class Query {
         return pairs.stream().filter(pair -> pair.name().equals(word)).map(Pair::value).findFirst();
     }
 
-    public Optional<String> text(Parameter parameter) {
+    private Stream<String> values(Parameter parameter) {
         if (!declared.contains(parameter)) {
             throw new IllegalStateException("the route does not declare " + parameter);
         }
-        return first(parameter);
+        return pairs.stream().filter(pair -> pair.name().equals(parameter.word())).map(Pair::value);
+    }
+
+    public Optional<String> text(Parameter parameter) {
+        return values(parameter).findFirst();
+    }
+
+    /** The values of a search's field. A form also sends the empty ones, which mean "any". */
+    public Stream<String> filled(Parameter parameter) {
+        return values(parameter).filter(value -> !value.isEmpty());
+    }
+
+    public Optional<Long> filledNumber(Parameter parameter) {
+        return filled(parameter)
+                .findFirst()
+                .map(text -> HttpMessages.number(parameter.word(), text, Long.MAX_VALUE));
+    }
+
+    /** The constant that a search's field names, in any case. */
+    public <E extends Enum<E>> Optional<E> choice(Parameter parameter, Class<E> type) {
+        try {
+            return filled(parameter)
+                    .findFirst()
+                    .map(text -> Enum.valueOf(type, text.toUpperCase(Locale.ROOT)));
+        } catch (IllegalArgumentException unknown) {
+            String known =
+                    Stream.of(type.getEnumConstants()).map(Enum::name).collect(joining(", "));
+            throw invalid(parameter.word() + ": one of " + known.toLowerCase(Locale.ROOT));
+        }
+    }
+
+    /** How many results a search may give. */
+    public int count() {
+        long count = filledNumber(Parameter.COUNT).orElse(DEFAULT_COUNT);
+        if (count < 1 || count > MAX_COUNT) {
+            throw invalid("count: a number from 1 to " + MAX_COUNT);
+        }
+        return (int) count;
     }
 
     public boolean isSet(Parameter parameter) {

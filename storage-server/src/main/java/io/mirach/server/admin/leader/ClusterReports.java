@@ -263,6 +263,9 @@ public final class ClusterReports {
      * times, or never took one.
      */
     public Optional<Long> scheduleLateMs(Volume volume) {
+        if (volume.lifecycle().schedule().isEmpty()) {
+            return Optional.empty();
+        }
         OptionalLong newest = Upkeep.lastTakenAtMs(volume);
         return volume.lifecycle()
                 .schedule()

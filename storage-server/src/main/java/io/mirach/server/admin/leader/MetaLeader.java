@@ -90,7 +90,7 @@ public final class MetaLeader {
         this.connections = connections;
         this.caller = Caller.stranger("");
         this.action = "";
-        this.filter = new ProjectFilter(Optional.empty());
+        this.filter = new ProjectFilter();
     }
 
     private MetaLeader(MetaLeader same, Caller caller, String action) {
@@ -103,7 +103,7 @@ public final class MetaLeader {
         this.connections = same.connections;
         this.caller = caller;
         this.action = action;
-        this.filter = new ProjectFilter(caller.tenant());
+        this.filter = same.filter.forRequest(caller.tenant());
     }
 
     /**

@@ -4,10 +4,13 @@ import io.mirach.model.AccessTable;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Gateway;
 import io.mirach.model.Volume;
+import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeTable;
 import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Trust;
 import io.mirach.server.metadata.MetaState;
+import java.lang.ref.SoftReference;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -20,14 +23,30 @@ import java.util.stream.Stream;
 final class ProjectFilter {
     private record Cut(ClusterImage whole, ClusterImage part) {}
 
+    private static final int PROJECTS_KEPT = 32;
+
+    // Shared by all requests, and guarded by itself. Only the volumes that changed since a
+    // project's
+    // last cut are looked at. The references are soft, since a cut holds an old map.
+    private final Map<String, SoftReference<Cut>> recent;
     private final Optional<String> project;
     private Optional<Cut> last = Optional.empty();
 
-    /**
-     * @param project empty for a caller who sees all
-     */
-    ProjectFilter(Optional<String> project) {
+    /** For a caller who sees all. */
+    ProjectFilter() {
+        this(new LinkedHashMap<>(16, 0.75f, true), Optional.empty());
+    }
+
+    private ProjectFilter(Map<String, SoftReference<Cut>> recent, Optional<String> project) {
+        this.recent = recent;
         this.project = project;
+    }
+
+    /**
+     * @param tenant empty for a caller who sees all
+     */
+    ProjectFilter forRequest(Optional<String> tenant) {
+        return new ProjectFilter(recent, tenant);
     }
 
     ClusterImage of(ClusterImage whole, MetaState state) {
@@ -35,29 +54,48 @@ final class ProjectFilter {
             return whole;
         }
         if (last.filter(cut -> cut.whole().version() == whole.version()).isEmpty()) {
-            last =
-                    Optional.of(
-                            new Cut(
-                                    whole,
-                                    cut(
-                                            whole,
-                                            state.security().orElseThrow().trust(),
-                                            project.get())));
+            Trust trust = state.security().orElseThrow().trust();
+            Cut before =
+                    recall(project.get())
+                            .orElseGet(() -> new Cut(whole.topology(), whole.topology()));
+            last = Optional.of(new Cut(whole, cut(before, whole, trust, project.get())));
+            remember(project.get(), last.get());
         }
         return last.get().part();
     }
 
-    private static ClusterImage cut(ClusterImage whole, Trust trust, String project) {
-        VolumeTable volumes = VolumeTable.EMPTY;
-        AccessTable access = AccessTable.EMPTY;
-        for (Volume volume : whole.volumes().values()) {
+    private Optional<Cut> recall(String name) {
+        synchronized (recent) {
+            return Optional.ofNullable(recent.get(name)).map(SoftReference::get);
+        }
+    }
+
+    private void remember(String name, Cut cut) {
+        synchronized (recent) {
+            recent.put(name, new SoftReference<>(cut));
+            if (recent.size() > PROJECTS_KEPT) {
+                recent.remove(recent.keySet().iterator().next());
+            }
+        }
+    }
+
+    private static ClusterImage cut(Cut before, ClusterImage whole, Trust trust, String project) {
+        VolumeTable volumes = before.part().volumes();
+        AccessTable access = before.part().access();
+        for (VolumeId id : whole.volumesChangedSince(before.whole())) {
+            Volume volume = whole.volumes().get(id);
             // One that is being deleted may be of an earlier project of that name.
-            if (volume.project().equals(project) && volume.state() != Volume.State.DELETING) {
+            if (volume != null
+                    && volume.project().equals(project)
+                    && volume.state() != Volume.State.DELETING) {
                 volumes = volumes.with(volume);
                 access =
-                        whole.access().containsKey(volume.id())
-                                ? access.with(whole.accessTo(volume.id()))
-                                : access;
+                        whole.access().containsKey(id)
+                                ? access.with(whole.accessTo(id))
+                                : access.without(id);
+            } else if (volumes.containsKey(id)) {
+                volumes = volumes.without(id);
+                access = access.without(id);
             }
         }
         Map<String, Gateway> gateways =

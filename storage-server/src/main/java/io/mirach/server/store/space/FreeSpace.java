@@ -123,4 +123,9 @@ public final class FreeSpace implements AutoCloseable {
     public void close() {
         executor.shutdownNow();
     }
+
+    /** A disk of that size refuses writes with less than this free, at the latest. */
+    public static long leastReserveBytes(long totalBytes) {
+        return RoomLimits.of(totalBytes, 0).reserveBytes();
+    }
 }

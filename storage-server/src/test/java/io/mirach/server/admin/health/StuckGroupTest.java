@@ -35,6 +35,7 @@ import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.cluster.NodeHeartbeat;
 import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.cluster.StoredBytesSurvey;
+import io.mirach.server.history.Recorder;
 import io.mirach.server.maintenance.Comparisons;
 import io.mirach.server.maintenance.ProofLedger;
 import io.mirach.server.maintenance.Scrubs;
@@ -114,6 +115,13 @@ class StuckGroupTest {
                                         terms,
                                         clock),
                                 new StoredBytesSurvey(connections::request, observations),
+                                new Recorder(
+                                        "node-1",
+                                        map::topology,
+                                        observations,
+                                        connections::request,
+                                        clock::millis,
+                                        Runnable::run),
                                 new BlockQueries(routing),
                                 comparisons,
                                 new Scrubs(

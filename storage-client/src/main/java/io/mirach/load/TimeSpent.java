@@ -1,9 +1,9 @@
-package io.mirach.cli.load;
+package io.mirach.load;
 
-import io.mirach.cli.load.MetricsPage.Series;
-import io.mirach.cli.load.NodeLoads.NodeLoad;
+import io.mirach.load.MetricsPage.Series;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -16,10 +16,10 @@ import java.util.Map;
  * @param shared whether other volumes wrote on the same nodes: stages are measured for all volumes
  *     together, so what is said of them is the average of all writes there
  */
-record TimeSpent(
+public record TimeSpent(
         double perSecond, double meanMs, double p99Ms, List<Place> places, boolean shared) {
     private static final String VOLUME = "mirach_volume_request_duration_seconds";
-    private static final String STAGE = "mirach_stage_duration_seconds";
+    public static final String STAGE = "mirach_stage_duration_seconds";
 
     /**
      * What no stage covers: checksums, and the turn of a volume that writes more than its share.
@@ -37,18 +37,42 @@ record TimeSpent(
      * @param meanMs of each request of the volume, wherever it was served
      * @param share of all its time, up to 1
      */
-    record Place(String node, String dir, String stage, double meanMs, double share) {
+    public record Place(String node, String dir, String stage, double meanMs, double share) {
         /** {@code sync on node-2 (/data/a)}. */
-        String words() {
+        public String words() {
             return (stage.isEmpty() ? "on " : stage + " on ")
                     + node
                     + (dir.isEmpty() ? "" : " (" + dir + ")");
         }
     }
 
+    /** By stage alone, for a caller who may not know of nodes and other volumes. */
+    public TimeSpent withoutNodes() {
+        Map<String, Place> stages = new HashMap<>();
+        for (Place place : places) {
+            Place sum = stages.getOrDefault(place.stage(), new Place("", "", "", 0, 0));
+            stages.put(
+                    place.stage(),
+                    new Place(
+                            "",
+                            "",
+                            place.stage(),
+                            sum.meanMs() + place.meanMs(),
+                            sum.share() + place.share()));
+        }
+        return new TimeSpent(
+                perSecond,
+                meanMs,
+                p99Ms,
+                stages.values().stream()
+                        .sorted(Comparator.comparingDouble(Place::share).reversed())
+                        .toList(),
+                false);
+    }
+
     private record Seconds(String node, String dir, String stage, double seconds) {}
 
-    static TimeSpent ofReads(String volume, List<NodeLoad> nodes) {
+    public static TimeSpent ofReads(String volume, List<NodeLoad> nodes) {
         List<Seconds> parts = new ArrayList<>();
         for (NodeLoad node : nodes) {
             double seconds = times(volume, "read", node).sumSeconds();
@@ -57,7 +81,7 @@ record TimeSpent(
         return of(volume, "read", nodes, parts, false);
     }
 
-    static TimeSpent ofWrites(String volume, List<NodeLoad> nodes) {
+    public static TimeSpent ofWrites(String volume, List<NodeLoad> nodes) {
         List<Seconds> parts = new ArrayList<>();
         boolean shared = false;
         for (NodeLoad node : nodes) {

@@ -1,9 +1,9 @@
-package io.mirach.cli.load;
+package io.mirach.load;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import io.mirach.cli.load.MetricsPage.Series;
+import io.mirach.load.MetricsPage.Series;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 

@@ -1,4 +1,4 @@
-package io.mirach.cli.load;
+package io.mirach.load;
 
 import java.util.Map;
 import java.util.NavigableMap;
@@ -9,19 +9,19 @@ import java.util.TreeMap;
  *
  * @param upTo how many took no longer than so many seconds; the last bound is infinite
  */
-record Histogram(NavigableMap<Double, Double> upTo, double sumSeconds) {
-    static final Histogram EMPTY = new Histogram(new TreeMap<>(), 0);
+public record Histogram(NavigableMap<Double, Double> upTo, double sumSeconds) {
+    public static final Histogram EMPTY = new Histogram(new TreeMap<>(), 0);
 
-    double count() {
+    public double count() {
         return upTo.isEmpty() ? 0 : upTo.lastEntry().getValue();
     }
 
-    double meanSeconds() {
+    public double meanSeconds() {
         return count() == 0 ? 0 : sumSeconds / count();
     }
 
     /** What came after {@code earlier}; everything if it was counted anew since then. */
-    Histogram since(Histogram earlier) {
+    public Histogram since(Histogram earlier) {
         TreeMap<Double, Double> left = new TreeMap<>();
         for (Map.Entry<Double, Double> each : upTo.entrySet()) {
             double more = each.getValue() - earlier.upTo.getOrDefault(each.getKey(), 0.0);
@@ -34,7 +34,7 @@ record Histogram(NavigableMap<Double, Double> upTo, double sumSeconds) {
     }
 
     /** Both together; the bounds are the same in every release. */
-    Histogram plus(Histogram other) {
+    public Histogram plus(Histogram other) {
         TreeMap<Double, Double> sum = new TreeMap<>(upTo);
         other.upTo.forEach((bound, count) -> sum.merge(bound, count, Double::sum));
         return new Histogram(sum, sumSeconds + other.sumSeconds);
@@ -45,7 +45,7 @@ record Histogram(NavigableMap<Double, Double> upTo, double sumSeconds) {
      *
      * @param share above 0, up to 1
      */
-    double quantileSeconds(double share) {
+    public double quantileSeconds(double share) {
         double rank = share * count();
         double lowerBound = 0;
         double below = 0;

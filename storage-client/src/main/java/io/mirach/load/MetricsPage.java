@@ -1,18 +1,18 @@
-package io.mirach.cli.load;
+package io.mirach.load;
 
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
 
 /** What one process tells at {@code /metrics}: of all until now, or of an interval. */
-record MetricsPage(Map<Series, Double> values, Map<Series, Histogram> histograms) {
+public record MetricsPage(Map<Series, Double> values, Map<Series, Histogram> histograms) {
     /** One of a metric's series. */
-    record Series(String name, Map<String, String> labels) {
-        Series {
+    public record Series(String name, Map<String, String> labels) {
+        public Series {
             labels = Map.copyOf(labels);
         }
 
-        String label(String label) {
+        public String label(String label) {
             return labels.getOrDefault(label, "");
         }
     }
@@ -21,7 +21,7 @@ record MetricsPage(Map<Series, Double> values, Map<Series, Histogram> histograms
     private static final Series CPU = new Series("process_cpu_seconds_total", Map.of());
 
     /** Reads Prometheus's text format 0.0.4; a line that is not in it is skipped. */
-    static MetricsPage parse(String text) {
+    public static MetricsPage parse(String text) {
         Map<Series, Double> values = new HashMap<>();
         Map<Series, TreeMap<Double, Double>> buckets = new HashMap<>();
         for (String line : text.split("\n")) {
@@ -41,7 +41,8 @@ record MetricsPage(Map<Series, Double> values, Map<Series, Histogram> histograms
             Series series = series(line.substring(0, space));
             if (series.name().endsWith("_bucket") && series.labels().containsKey("le")) {
                 Map<String, String> labels = new HashMap<>(series.labels());
-                double bound = number(labels.remove("le"));
+                double bound = number(series.label("le"));
+                labels.remove("le");
                 buckets.computeIfAbsent(
                                 new Series(without(series.name(), "_bucket"), labels),
                                 first -> new TreeMap<>())
@@ -103,7 +104,7 @@ record MetricsPage(Map<Series, Double> values, Map<Series, Histogram> histograms
      * What came after {@code earlier}, of the same process or of the one before it. Gauges are as
      * they are now.
      */
-    MetricsPage since(MetricsPage earlier) {
+    public MetricsPage since(MetricsPage earlier) {
         if (values.getOrDefault(CPU, 0.0) < earlier.values.getOrDefault(CPU, 0.0)) {
             // Another process: it counts from its own start.
             return this;

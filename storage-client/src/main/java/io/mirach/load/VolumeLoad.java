@@ -1,7 +1,6 @@
-package io.mirach.cli.load;
+package io.mirach.load;
 
-import io.mirach.cli.load.MetricsPage.Series;
-import io.mirach.cli.load.NodeLoads.NodeLoad;
+import io.mirach.load.MetricsPage.Series;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -14,7 +13,7 @@ import java.util.Map;
  * @param p99Ms 99 of 100 reads and writes were answered by the nodes within this time; 0 without
  *     any
  */
-record VolumeLoad(
+public record VolumeLoad(
         String volume,
         double iops,
         double readIops,
@@ -24,10 +23,10 @@ record VolumeLoad(
         double p99Ms,
         double readP99Ms,
         double writeP99Ms) {
-    private static final String DURATION = "mirach_volume_request_duration_seconds";
-    private static final String BYTES = "mirach_volume_bytes_total";
+    public static final String DURATION = "mirach_volume_request_duration_seconds";
+    public static final String BYTES = "mirach_volume_bytes_total";
 
-    double bytesPerSecond() {
+    public double bytesPerSecond() {
         return readBytesPerSecond + writeBytesPerSecond;
     }
 
@@ -64,7 +63,7 @@ record VolumeLoad(
     }
 
     /** Those that had any requests, in no order. */
-    static List<VolumeLoad> of(List<NodeLoad> nodes) {
+    public static List<VolumeLoad> of(List<NodeLoad> nodes) {
         Map<String, Sum> sums = new HashMap<>();
         for (NodeLoad node : nodes) {
             node.page()

@@ -1,9 +1,7 @@
-package io.mirach.cli.load;
+package io.mirach.load;
 
-import io.mirach.admin.VolumeView;
-import io.mirach.cli.load.MetricsPage.Series;
-import io.mirach.cli.load.NodeLoads.NodeLoad;
-import io.mirach.cli.load.TimeSpent.Place;
+import io.mirach.load.MetricsPage.Series;
+import io.mirach.load.TimeSpent.Place;
 import io.mirach.model.IoLimits;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -11,8 +9,8 @@ import java.util.List;
 import java.util.Map;
 
 /** What an administrator can do about a volume's time, as far as the figures tell. Stateless. */
-final class Hints {
-    private static final String DIR_SYNC = "mirach_dir_sync_milliseconds";
+public final class Hints {
+    public static final String DIR_SYNC = "mirach_dir_sync_milliseconds";
     // A limit that is used less than this does not hold a volume back.
     private static final double NEARLY = 0.9;
     // Smaller parts of the time are not worth a change.
@@ -20,25 +18,29 @@ final class Hints {
 
     private Hints() {}
 
-    static List<String> of(VolumeView volume, TimeSpent writes, List<NodeLoad> nodes) {
-        List<VolumeLoad> loads = VolumeLoad.of(nodes);
-        List<String> hints = new ArrayList<>();
-        loads.stream()
-                .filter(load -> load.volume().equals(volume.name()))
-                .filter(load -> isLimited(volume.limits(), load))
-                .forEach(
+    /** The hints that tell nothing of nodes and other volumes. */
+    public static List<String> aboutLimits(String volume, IoLimits limits, List<NodeLoad> nodes) {
+        return VolumeLoad.of(nodes).stream()
+                .filter(load -> load.volume().equals(volume) && isLimited(limits, load))
+                .map(
                         load ->
-                                hints.add(
-                                        "it is at its limit, so its requests wait in the gateway; see"
-                                                + " 'mirach volume show "
-                                                + volume.name()
-                                                + "'"));
+                                "it is at its limit, so its requests wait in the gateway; see"
+                                        + " 'mirach volume show "
+                                        + volume
+                                        + "'")
+                .toList();
+    }
+
+    public static List<String> of(
+            String volume, IoLimits limits, TimeSpent writes, List<NodeLoad> nodes) {
+        List<VolumeLoad> loads = VolumeLoad.of(nodes);
+        List<String> hints = new ArrayList<>(aboutLimits(volume, limits, nodes));
         writes.places().stream()
                 .findFirst()
                 .filter(place -> place.share() >= LARGE)
                 .ifPresent(place -> hints.add(about(place, nodes)));
         loads.stream()
-                .filter(load -> writes.shared() && !load.volume().equals(volume.name()))
+                .filter(load -> writes.shared() && !load.volume().equals(volume))
                 .max(Comparator.comparingDouble(VolumeLoad::writeBytesPerSecond))
                 .filter(other -> other.writeBytesPerSecond() > mine(volume, loads))
                 .ifPresent(
@@ -51,9 +53,9 @@ final class Hints {
         return hints;
     }
 
-    private static double mine(VolumeView volume, List<VolumeLoad> loads) {
+    private static double mine(String volume, List<VolumeLoad> loads) {
         return loads.stream()
-                .filter(load -> load.volume().equals(volume.name()))
+                .filter(load -> load.volume().equals(volume))
                 .mapToDouble(VolumeLoad::writeBytesPerSecond)
                 .sum();
     }
