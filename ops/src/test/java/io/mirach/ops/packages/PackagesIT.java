@@ -98,6 +98,15 @@ class PackagesIT {
     }
 
     @Test
+    void alertsAndDashboardsAreWhereTheManualSays() {
+        Path conf = PACKAGES.get("mirach-common").resolve("opt/mirach/conf");
+        assertThat(conf.resolve("prometheus/alerts.yml")).isNotEmptyFile();
+        for (String dashboard : List.of("cluster", "node", "volume")) {
+            assertThat(conf.resolve("grafana/" + dashboard + ".json")).isNotEmptyFile();
+        }
+    }
+
+    @Test
     void theConfigurationIsTheAdministrators() throws IOException {
         for (String service : List.of("node", "gateway")) {
             Path folder = PACKAGES.get("mirach-" + service);

@@ -1,0 +1,118 @@
+# Alerts for Prometheus: name this file in rule_files. See docs/metrics.md.
+# Each cluster needs a scrape job of its own, whose name begins with "mirach".
+groups:
+  - name: mirach
+    rules:
+      - alert: MirachHealthError
+        expr: max by (job) (mirach_health_status) == 2
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The health of the cluster is ERROR'
+          remedy: 'mirach advise'
+
+      - alert: MirachHealthWarning
+        expr: max by (job) (mirach_health_status) == 1
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The health of the cluster is WARN'
+          remedy: 'mirach advise'
+
+      - alert: MirachHealthUnknown
+        expr: (count by (job) (mirach_health_status) or 0 * count by (job) (mirach_map_version)) == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: 'No meta leader tells the health of the cluster'
+          remedy: 'mirach status'
+
+      - alert: MirachDown
+        expr: up{job=~"mirach.*"} == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} does not answer'
+          remedy: 'mirach advise'
+
+      - alert: MirachGroupWithoutLeader
+        expr: sum by (job, group) (mirach_replica_leads) == 0
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.group }} has no leader'
+          remedy: 'mirach advise; see docs/recovery.md'
+
+      - alert: MirachElectionsDoNotEnd
+        expr: max by (job, group) (increase(mirach_replica_term[10m])) > 3
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.group }} elects one leader after another'
+          remedy: 'look at the network and the disks of its nodes'
+
+      - alert: MirachReplicaLost
+        expr: mirach_replica_lost > 0
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The replica of {{ $labels.group }} on {{ $labels.instance }} is not rebuilt'
+          remedy: 'mirach status --detail'
+
+      - alert: MirachDiskReturnsWrongData
+        expr: increase(mirach_replica_repaired_blocks[1d]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: 'Blocks of {{ $labels.group }} on {{ $labels.instance }} had to be repaired'
+          remedy: 'check that disk; see docs/disks.md'
+
+      - alert: MirachBlocksStayDamaged
+        expr: mirach_replica_damaged_blocks > 0
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Damaged blocks of {{ $labels.group }} on {{ $labels.instance }} are not repaired'
+          remedy: 'mirach status --detail'
+
+      - alert: MirachScrubOverdue
+        expr: time() - max by (job, group) (mirach_group_scrubbed_timestamp_seconds) > 14 * 86400
+        # The groups of a new cluster have never been scrubbed.
+        for: 1d
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.group }} has not been scrubbed for two weeks'
+          remedy: 'mirach pg scrub {{ $labels.group }}'
+
+      - alert: MirachLittleFreeSpace
+        expr: mirach_dir_available_bytes / mirach_dir_capacity_bytes < 0.15
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.dir }} on {{ $labels.instance }} has less than 15 % free'
+          remedy: 'mirach df'
+
+      - alert: MirachDiskFull
+        expr: mirach_dir_room_is_low > 0
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.dir }} on {{ $labels.instance }} is full, and writes are refused'
+          remedy: 'mirach df; see docs/recovery.md'
+
+      - alert: MirachDiskSlow
+        expr: mirach_dir_sync_seconds > 0.1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Syncs of {{ $labels.dir }} on {{ $labels.instance }} take over 100 ms'
+          remedy: 'check that disk; see docs/disks.md'
+
+      - alert: MirachWritesRefused
+        expr: rate(mirach_requests_total{opcode="WRITE",code!~"OK|NOT_LEADER|STALE_MAP|STALE_LAYER|UNKNOWN_LAYER"}[5m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} refuses writes with {{ $labels.code }}'
+          remedy: 'see docs/errors.md'
+
+      - alert: MirachWritesSlow
+        expr: histogram_quantile(0.99, sum by (job, le) (rate(mirach_request_duration_seconds_bucket{opcode="WRITE"}[5m]))) > 0.25
+        labels: {severity: warning}
+        annotations:
+          summary: 'One write in a hundred takes over 250 ms'
+          remedy: 'mirach top --sort p99'
