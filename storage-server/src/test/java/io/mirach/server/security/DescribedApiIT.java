@@ -6,14 +6,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.mirach.admin.CloneRequest;
 import io.mirach.admin.CreateVolumeRequest;
 import io.mirach.admin.Routes;
 import io.mirach.admin.access.GrantRequest;
 import io.mirach.client.MirachClient;
 import io.mirach.model.Attachment;
 import io.mirach.model.Gateway;
+import io.mirach.model.trust.Permission;
 import io.mirach.model.trust.Role;
 import io.mirach.server.admin.ApiDescription;
+import io.mirach.server.admin.http.Route;
 import io.mirach.server.admin.openapi.DescribedApi;
 import io.mirach.server.admin.openapi.GeneratedClient;
 import io.mirach.tls.Credentials;
@@ -88,7 +91,44 @@ class DescribedApiIT {
         Credentials auditor = cluster.user(Role.AUDITOR, "audrey");
         expect(200, auditor, Routes.AUDIT + "?limit=5", "");
         expect(200, auditor, Routes.AUDIT_HEADS, "");
+        expect(200, auditor, Routes.SEARCH_AUDIT, "");
         expect(403, auditor, Routes.VOLUMES, "");
+    }
+
+    @Test
+    void noReadShowsATenantAVolumeThatHasLeftItsProject() throws IOException {
+        expect(200, admin, "/v1/projects/red", "{}");
+        Credentials rita = cluster.user(Role.PROJECT_USER, "rita", "red");
+        cluster.as(rita).createVolume(new CreateVolumeRequest("base", 1 << 20, 0));
+        cluster.as(rita)
+                .cloneVolume(
+                        "base", new CloneRequest("leaver", Optional.empty(), Optional.empty()));
+        assertThat(readAll(rita, "base")).contains("leaver");
+
+        expect(
+                200,
+                admin,
+                "/v1/volumes/leaver/settings",
+                "{\"labels\": {\"project\": \"default\"}}");
+
+        assertThat(readAll(rita, "base")).contains("base").doesNotContain("leaver");
+        assertThat(readAll(rita, "leaver")).doesNotContain("leaver");
+    }
+
+    /**
+     * The successful answers of all routes that show volumes. Refusals must be as described, too.
+     */
+    private String readAll(Credentials caller, String volume) throws IOException {
+        StringBuilder all = new StringBuilder();
+        for (Route route : ApiDescription.routes()) {
+            if (route.permission() == Permission.SEE_VOLUMES) {
+                String path = route.path().replaceAll("\\{\\w+}", volume);
+                HttpResponse<String> answer = send(caller, path, "");
+                assertThat(described.faultsOf("", answer)).isEmpty();
+                all.append(answer.statusCode() == 200 ? path + answer.body() : "");
+            }
+        }
+        return all.toString();
     }
 
     @Test
@@ -138,6 +178,12 @@ class DescribedApiIT {
         assertThat(db.at("/limits/writeIops").asLong()).isEqualTo(500);
         assertThat(db.at("/exports/0/mode").asText()).isEqualTo("READ_ONLY");
         client.call("Attachments.unexportVolume", "db", "host");
+
+        for (String other : List.of("tier", "zone")) {
+            JsonNode found =
+                    client.call("Watching.searchVolumes", "db", null, List.of("tier=gold", other));
+            assertThat(found.get("volumes")).hasSize(other.equals("tier") ? 1 : 0);
+        }
 
         client.call("Snapshots.createSnapshot", "db", Map.of("name", "monday"), "snapshot");
         client.call("Snapshots.rollBackVolume", "db", "monday", Map.of("keepAs", "undone"));

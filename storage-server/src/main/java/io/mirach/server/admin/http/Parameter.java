@@ -49,7 +49,7 @@ public enum Parameter {
     /** By name, which is the default; or the highest first by size, use, load (IOPS) or created. */
     SORT(Type.TEXT, 0),
     /** Only volumes with this tag: KEY or KEY=VALUE. It may be given several times. */
-    TAG(Type.TEXT, 0),
+    TAG(Type.TEXTS, 0),
     /** A newer snapshot to compare with; else the volume as it is now. */
     TO(Type.TEXT, 0),
     /**
@@ -62,6 +62,8 @@ public enum Parameter {
     /** What a value looks like. */
     public enum Type {
         TEXT,
+        /** A text that may come several times. */
+        TEXTS,
         BOOLEAN,
         /** From 0 on. */
         NUMBER,

@@ -105,7 +105,7 @@ public final class Query {
                 }
                 case NUMBER -> HttpMessages.number(pair.name(), pair.value(), Long.MAX_VALUE);
                 case TIME -> time(pair.value());
-                case TEXT -> {}
+                case TEXT, TEXTS -> {}
             }
         }
     }

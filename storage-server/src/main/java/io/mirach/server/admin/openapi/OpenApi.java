@@ -16,7 +16,8 @@ public final class OpenApi {
             - An unknown field in a request is refused. Later releases add fields and enum values to answers.
             - Repeat a request after 429 and 503. After 504 it may have taken effect. The manual's \
             `errors.md` explains each error code.
-            - Users prove their role by a token; `node`, `gateway` and `client` by a certificate. \
+            - Users prove their role by a token, or in a browser by the cookie of `createSession`; \
+            `node`, `gateway` and `client` by a certificate. \
             `local` is root at a node's admin socket. A caller without a credential is `anyone` \
             while the cluster is open, and else a `stranger`.
             """;

@@ -77,6 +77,7 @@ final class Parameters {
         ObjectNode schema =
                 switch (parameter.type()) {
                     case TEXT, TIME -> schemas.of(String.class);
+                    case TEXTS -> Schemas.arrayOf(schemas.of(String.class));
                     case BOOLEAN -> schemas.of(boolean.class);
                     case NUMBER -> schemas.of(long.class).put("minimum", 0);
                 };
