@@ -3,7 +3,7 @@ import { v1 } from "../api/http.js";
 import { usePoll } from "../api/poll.js";
 import { parameter, queryOf } from "../state/place.js";
 import { worded } from "../text/words.js";
-import { code, details, div, footer, strong, summary } from "../ui/elements.js";
+import { code, details, div, footer, span, strong, summary } from "../ui/elements.js";
 import { choiceFilter, noMatch, textFilter } from "../ui/filters.js";
 import { empty, facts, note, quiet } from "../ui/layout.js";
 import { badge, moment } from "../ui/marks.js";
@@ -63,7 +63,17 @@ export function AuditPage({ top }) {
 /** @type {Column<AuditRecord>[]} */
 const COLUMNS = [
   { title: "Time", look: "tight medium", cell: ({ event }) => quiet(moment(event.timeMs, true)) },
-  { title: "Who", cell: ({ event }) => div({ class: "named" }, event.actor && strong(event.actor), quiet(event.role)) },
+  {
+    title: "Who",
+    look: "actor",
+    cell: ({ event }) =>
+      div(
+        { class: "named" },
+        event.actor && strong(event.actor),
+        quiet(event.role),
+        span({ class: "quiet narrow" }, moment(event.timeMs)),
+      ),
+  },
   {
     title: "Request",
     look: "record",

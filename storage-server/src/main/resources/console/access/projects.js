@@ -13,7 +13,7 @@ import { note, quiet } from "../ui/layout.js";
 import { meter } from "../ui/marks.js";
 import { loaded } from "../ui/problems.js";
 import { listing } from "../ui/table.js";
-import { NAME_FIELD } from "../volumes/actions/targets.js";
+import { NAME_FIELD, projectChoices } from "../volumes/actions/targets.js";
 
 /** @import { Polled } from "../api/poll.js" */
 /** @import { Project } from "../api/views.js" */
@@ -83,7 +83,9 @@ const QUOTAS = [
 
 /** @param {Project} [project] left out for a new one */
 const setQuota = (project) =>
-  action(project ? "Edit quota" : "Create project", "ADMINISTER", () => {
+  action(project ? "Edit quota" : "Create project", "ADMINISTER", async () => {
+    // One route creates and changes, so it would not refuse a name that is taken.
+    const taken = project ? [] : (await projectChoices()).flat();
     const { fields, changes } = limitFields(QUOTAS, -1, project?.quota ?? {}, project ? "No limit" : "Optional");
     return {
       title: project ? `Quota of ${project.name}` : "Create a project",
@@ -94,6 +96,9 @@ const setQuota = (project) =>
       fields: [!project && NAME_FIELD, ...fields],
       plan(values) {
         const name = project?.name ?? values.name;
+        if (taken.includes(name)) {
+          throw new Error(`There is a project “${name}” already`);
+        }
         const { body, options } = changes(values);
         return {
           orders: [order(mirach("project set", [name], options), post(v1`/projects/${name}`, body))],

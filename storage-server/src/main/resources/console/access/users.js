@@ -34,7 +34,8 @@ export function UsersPage({ top }) {
           { title: "Name", cell: ({ name }) => strong(name) },
           {
             title: "Role",
-            cell: ({ role, projects }) => div({ class: "named" }, span(role), quiet(someOf(projects, 3))),
+            cell: ({ role, projects }) =>
+              div({ class: "named" }, span(role), quiet(projects.includes("*") ? "all projects" : someOf(projects, 3))),
           },
           { title: "Proof", look: "medium", cell: ({ kind }) => KINDS[kind] },
           { title: "Id", look: "wide", cell: ({ id }) => quiet(code(id)) },

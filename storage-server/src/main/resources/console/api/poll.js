@@ -5,14 +5,14 @@ import { apiEvents, Failure, send } from "./http.js";
 const OVERDUE_MS = 5000;
 const RETRY_MS = 2000;
 // A long answer is asked for less often, so that a page of a large cluster costs no more than one of a small cluster.
-const BYTES_PER_MS = 8;
+const BYTES_PER_MS = 6;
 
 /**
  * @template T
- * @typedef {{view?: T, failure?: Failure}} Polled
+ * @typedef {{view?: T, failure?: Failure, old?: boolean}} Polled
  */
 
-/** @typedef {{sinceMs: number, why: string}} Staleness */
+/** @typedef {{sinceMs: number, why: Failure}} Staleness */
 
 /** @type {Map<object, Staleness>} */
 const behind = new Map();
@@ -31,9 +31,10 @@ export const reloadAll = () => apiEvents.dispatchEvent(new Event("changed"));
  * @template T
  * @param {string} path empty to ask nothing
  * @param {number} everyMs
+ * @param {unknown} [cue] a change of it asks at once
  * @returns {Polled<T>}
  */
-export function usePoll(path, everyMs) {
+export function usePoll(path, everyMs, cue) {
   const [polled, setPolled] = useState(/** @type {Polled<T>} */ ({}));
   const last = useRef({ answeredMs: 0 }).current;
 
@@ -52,7 +53,10 @@ export function usePoll(path, everyMs) {
         return;
       }
       const { signal } = (asking = new AbortController());
-      timer = setTimeout(() => report(last, "the node is slow to answer"), OVERDUE_MS);
+      timer = setTimeout(() => {
+        report(last, Failure.of("the node is slow to answer"));
+        setPolled((before) => ({ ...before, old: true }));
+      }, OVERDUE_MS);
       const answer = await send({ method: "GET", path }, signal).catch(Failure.of);
       if (signal.aborted) {
         return;
@@ -60,13 +64,13 @@ export function usePoll(path, everyMs) {
       clearTimeout(timer);
       if (!(answer instanceof Failure)) {
         last.answeredMs = Date.now();
-        report(last, "");
+        report(last);
         setPolled({ view: answer.view });
         timer = setTimeout(ask, Math.max(everyMs, answer.length / BYTES_PER_MS));
         return;
       }
-      report(last, answer.passing ? answer.message : "");
-      setPolled(({ view }) => ({ view: answer.passing ? view : undefined, failure: answer }));
+      report(last, answer.passing ? answer : undefined);
+      setPolled(({ view }) => ({ view: answer.passing ? view : undefined, failure: answer, old: true }));
       // Other refusals would only repeat, and fill the audit log.
       if (answer.passing || answer.status === 401 || answer.status === 409) {
         timer = setTimeout(ask, RETRY_MS);
@@ -79,15 +83,15 @@ export function usePoll(path, everyMs) {
       stop();
       apiEvents.removeEventListener("changed", ask);
     };
-  }, [path, everyMs]);
+  }, [path, everyMs, cue]);
 
-  useLayoutEffect(() => () => report(last, ""), []);
+  useLayoutEffect(() => () => report(last), []);
   return polled;
 }
 
 /**
  * @param {{answeredMs: number}} poll
- * @param {string} why it is behind; empty if it is not
+ * @param {Failure} [why] it is behind; left out if it is not
  */
 function report(poll, why) {
   if (why && poll.answeredMs) {

@@ -4,7 +4,7 @@ import { timeOfDay } from "../text/units.js";
 /** @import { Measure } from "../api/views.js" */
 
 const HEIGHT = 140;
-const LEAST_SPAN_MS = 300_000;
+const LEAST_SPAN_MS = 120_000;
 
 /**
  * @typedef {object} Graph
@@ -42,14 +42,14 @@ export function createPlot(box, graph, onPoint) {
         {
           ...axis,
           size: 22,
-          space: 56,
+          space: 50,
           grid: { show: false },
           incrs: [1, 2, 5, 10, 15, 30].map((minutes) => minutes * 60_000),
           values: (_, ticks) => ticks.map((ms) => timeOfDay(ms).slice(0, 5)),
         },
         {
           ...axis,
-          size: graph.binary ? 62 : 50,
+          size: 62,
           grid: { stroke: colour("--line"), width: 1 },
           splits: (_plot, _axis, _least, top) => [0, top / 2, top],
           values: (_, ticks) => ticks.map((value) => (value ? graph.format(value) : "0")),

@@ -7,7 +7,7 @@ import { FormDialog } from "../forms/dialog.js";
 import { useCell } from "../state/cell.js";
 import { place, redirect } from "../state/place.js";
 import { timeOfDay } from "../text/units.js";
-import { dotted } from "../text/words.js";
+import { dotted, sentence } from "../text/words.js";
 import { a, div, main, p, span, strong } from "../ui/elements.js";
 import { icon } from "../ui/icons.js";
 import { empty, heading, tabs } from "../ui/layout.js";
@@ -52,7 +52,7 @@ export function Frame({ caller }) {
 
   return div(
     { class: stale ? "frame stale" : "frame" },
-    sidebar(caller, within?.title, stale ? undefined : overview.view?.health),
+    sidebar(caller, within?.title, overview.old ? undefined : overview.view?.health),
     main(
       { ref: content, tabIndex: -1 },
       div(
@@ -63,7 +63,8 @@ export function Frame({ caller }) {
             icon("clock"),
             span(
               strong("These figures are old. "),
-              `They date from ${timeOfDay(stale.sinceMs)}: ${stale.why}. The console keeps trying.`,
+              `They date from ${timeOfDay(stale.sinceMs)}: ${stale.why.message}. The console keeps trying. `,
+              stale.why.remedy && `${sentence(stale.why.remedy)}.`,
             ),
           ),
       ),

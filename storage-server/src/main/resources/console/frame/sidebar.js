@@ -1,5 +1,5 @@
 import { isOpen, logOut, may, ownProject } from "../api/session.js";
-import { dotted } from "../text/words.js";
+import { redirect } from "../state/place.js";
 import { a, button, div, header, nav, strong } from "../ui/elements.js";
 import { brand, icon } from "../ui/icons.js";
 import { note } from "../ui/layout.js";
@@ -33,8 +33,10 @@ export const sidebar = (caller, current, health) =>
       { class: "caller" },
       div(
         strong(isOpen() ? "Open cluster" : caller.name),
-        note(isOpen() ? `via ${caller.node}` : dotted(caller.role, ownProject())),
+        note(isOpen() ? `via ${caller.node}` : caller.role),
+        note(ownProject()),
       ),
-      !isOpen() && button({ class: "small", onClick: () => logOut().catch(announceFailure) }, "Log out"),
+      !isOpen() &&
+        button({ class: "small", onClick: () => logOut().then(() => redirect("#/"), announceFailure) }, "Log out"),
     ),
   );

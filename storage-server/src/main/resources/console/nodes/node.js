@@ -40,6 +40,8 @@ export function nodeCard(placed) {
         ),
       ),
     ),
+    states.some(Boolean) && div({ class: "row" }, states),
+    remedy(placed.remedy),
     facts(
       {
         Replicas: count(node.replicas),
@@ -49,9 +51,7 @@ export function nodeCard(placed) {
       },
       "totals",
     ),
-    disks.map(diskRow),
-    states.some(Boolean) && div({ class: "row" }, states),
-    remedy(placed.remedy),
+    div({ class: "disks" }, disks.map(diskRow)),
   );
 }
 
@@ -66,10 +66,13 @@ function diskRow({ disk, leaders, fill, slow }) {
     slow && badge("WARN", "Slow"),
     disk.draining && badge("WARN", disk.replicas ? "Draining" : "Drained"),
   ];
-  const title = disk.path || disk.id;
+  const title = disk.path || `id ${disk.id?.slice(0, 8)}`;
   return div(
     { class: "disk gauge", key: disk.id ?? disk.path },
-    header(code({ title: disk.device }, title), actionMenu(`disk ${title} of ${disk.node}`, diskActions(disk))),
+    header(
+      code({ title: dotted(disk.device, disk.id) }, title),
+      actionMenu(`disk ${title} of ${disk.node}`, diskActions(disk)),
+    ),
     meter(usedBytes / capacityBytes, tone, 1 - (usedBytes + availableBytes) / capacityBytes),
     note(
       span(capacityBytes ? `${size(availableBytes)} free of ${size(capacityBytes)}` : "Fill unknown"),

@@ -5,15 +5,15 @@ import { usePoll } from "../api/poll.js";
 import { ownProject } from "../api/session.js";
 import { LoadCharts } from "../charts/load.js";
 import { sentence } from "../text/words.js";
-import { a, div, p } from "../ui/elements.js";
-import { card, facts, heading, note } from "../ui/layout.js";
+import { a, dd, div, dl, dt, p } from "../ui/elements.js";
+import { card, heading, note } from "../ui/layout.js";
 import { loaded, remedy } from "../ui/problems.js";
 import { grid } from "../ui/table.js";
-import { iopsOf, LOAD_COLUMNS, volumeName } from "../volumes/cells.js";
+import { IOPS_COLUMN, iopsOf, P99_COLUMN, THROUGHPUT_COLUMN, volumeName } from "../volumes/cells.js";
 import { noVolumes } from "../volumes/page.js";
 import { spaceCard } from "./space.js";
 import { toleranceCard } from "./tolerance.js";
-import { Verdict } from "./verdict.js";
+import { verdict } from "./verdict.js";
 import { workCard } from "./work.js";
 
 /** @import { Polled } from "../api/poll.js" */
@@ -25,7 +25,7 @@ export function OverviewPage({ overview }) {
   return [
     heading("Overview", ownProject() && `Project ${ownProject()}`),
     loaded(overview, (view) => [
-      h(Verdict, { view }),
+      verdict(view, overview.old),
       view.volumes.total ? h(LoadCharts, { path: v1`/history` }) : noVolumes(),
       view.cluster &&
         div({ class: "thirds" }, spaceCard(view, view.cluster), toleranceCard(view.cluster), workCard(view.cluster)),
@@ -47,7 +47,12 @@ function Busiest() {
     loaded(found, ({ volumes }) => {
       const busy = volumes.filter(({ load }) => iopsOf(load));
       return busy.length
-        ? grid(busy, ({ id }) => id, [{ title: "Name", cell: volumeName }, ...LOAD_COLUMNS])
+        ? grid(busy, ({ id }) => id, [
+            { title: "Name", cell: volumeName },
+            IOPS_COLUMN,
+            { ...THROUGHPUT_COLUMN, look: "figure medium" },
+            P99_COLUMN,
+          ])
         : note("No volume is being read or written.");
     }),
   );
@@ -61,7 +66,12 @@ function OwnQuota() {
     null,
     loaded(
       projects,
-      ([own]) => own && facts(Object.fromEntries(QUOTA_COLUMNS.map(({ title, cell }) => [title, cell(own)]))),
+      ([own]) =>
+        own &&
+        dl(
+          { class: "quota" },
+          QUOTA_COLUMNS.map(({ title, cell }) => div(dt(title), dd(cell(own)))),
+        ),
     ),
   );
 }

@@ -3,6 +3,7 @@ import { a, p } from "../ui/elements.js";
 import { card, facts } from "../ui/layout.js";
 
 /** @import { Cluster } from "../api/views.js" */
+/** @import { Content } from "../ui/elements.js" */
 
 /**
  * What may fail now without harm?
@@ -23,11 +24,13 @@ export function toleranceCard({ mayFail: { nodes, neededNodes, zones, neededZone
     a({ class: "note", href: "#/nodes" }, "See the map"),
     p({ class: "lead" }, answer),
     p({ class: "quiet" }, reason),
-    facts({
-      "One of the nodes": someOf(nodes),
-      "One of the zones": someOf(zones),
-      "Needed nodes": someOf(neededNodes),
-      "Needed zones": someOf(neededZones),
-    }),
+    facts({ "May fail": named(nodes, zones), Needed: named(neededNodes, neededZones) }),
   );
 }
+
+/** @type {(nodes: string[], zones: string[]) => Content} */
+const named = (nodes, zones) =>
+  nodes.length + zones.length > 0 && [
+    p(someOf(nodes, 4)),
+    zones.length > 0 && p(zones.length > 1 ? "zones " : "zone ", someOf(zones, 4)),
+  ];

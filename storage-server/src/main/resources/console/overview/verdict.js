@@ -1,5 +1,3 @@
-import { staleness } from "../api/poll.js";
-import { useCell } from "../state/cell.js";
 import { count, plural } from "../text/units.js";
 import { dotted } from "../text/words.js";
 import { div, h2, p, section, span } from "../ui/elements.js";
@@ -19,10 +17,10 @@ const OF_TENANT = {
 
 /**
  * Is all well? If not: what, why, and the remedy.
- * @param {{view: Overview}} props
+ * @param {Overview} overview
+ * @param {boolean} [stale]
  */
-export function Verdict({ view: { health, problems, volumes, cluster } }) {
-  const stale = useCell(staleness);
+export function verdict({ health, problems, volumes, cluster }, stale) {
   const title = (cluster ? OF_CLUSTER : OF_TENANT)[health];
   const below = dotted(
     problems.length ? plural(problems.length, "problem") : "No problems",

@@ -35,7 +35,7 @@ export function workCard({ work, moreWork }) {
 /** @param {Work} work */
 function task(work) {
   const left = work.secondsLeft !== null && `${age(1000 * work.secondsLeft)} left`;
-  const where = work.from && work.from !== work.node ? `${work.from} → ${work.node}` : work.node;
+  const where = work.from && work.from !== work.node ? `${work.from} → ${work.node}` : work.node && `On ${work.node}`;
   return div(
     { class: "gauge" },
     p(

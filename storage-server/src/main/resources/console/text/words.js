@@ -1,7 +1,7 @@
 import { count } from "./units.js";
 
 /**
- * A message of the API with a capital, unless it begins with a name or a command.
+ * A message of the API with a capital, unless it begins with a command or a name such as node-1.
  * @param {string} text
  */
 export const sentence = (text) => text.replace(/^(?!mirach )[a-z](?=[a-z]*( |$))/, (first) => first.toUpperCase());

@@ -66,4 +66,7 @@ export function readTags(text) {
 }
 
 /** @param {Tags} tags */
-export const writeTags = (tags) => Object.entries(tags).map(([key, value]) => `${key}=${value}`);
+export const writeTags = (tags) =>
+  Object.entries(tags)
+    .map(([key, value]) => `${key}=${value}`)
+    .sort();

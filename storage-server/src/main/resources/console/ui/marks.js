@@ -28,7 +28,7 @@ export const meter = (share, tone = "OK", further = 0) =>
   div(
     { class: `meter ${tone}` },
     share > 0 && span({ style: { width: widthOf(share) } }),
-    further > 0 && span({ class: "further", style: { width: widthOf(further) } }),
+    further > 0.01 && span({ class: "further", style: { width: widthOf(further) } }),
   );
 
 /** @type {(epochMs: number, withSeconds?: boolean) => Leaf} */

@@ -10,11 +10,13 @@ import { snippet } from "./snippet.js";
 /** @import { Content, Leaf } from "./elements.js" */
 
 /**
- * The API's remedies are commands or prose.
+ * The API's remedies are a command, prose, or prose that ends with a colon and a command.
  * @param {string} text
  */
-export const remedy = (text) =>
-  text && (/^(\S*mirach|systemctl|sudo|ssh) [^,;(]*$/.test(text) ? snippet(text) : p(sentence(text)));
+export function remedy(text) {
+  const [, prose, command] = /^(.*: )?((?:(?:\S*\/)?mirach|systemctl|sudo|ssh) [^,;(]*)$/.exec(text) ?? ["", text];
+  return text && div({ class: "remedy" }, prose && p(sentence(prose)), command && snippet(command));
+}
 
 /** @type {(failure: Failure, subject?: string) => Leaf} */
 export const refusal = (failure, subject) =>
@@ -44,7 +46,7 @@ export const problemList = (problems) =>
         badge(problem.severity, worded(problem.code).replace(/^Pg/, "Group")),
         div(
           p(sentence(problem.detail)),
-          problem.effect && note(sentence(problem.effect)),
+
           problem.items.length > 0 &&
             details(
               { class: "note" },
@@ -52,7 +54,7 @@ export const problemList = (problems) =>
               problem.items.map((item) => p(item)),
             ),
         ),
-        div(remedy(problem.remedy)),
+        div({ class: "remedy" }, remedy(problem.remedy), problem.effect && note(sentence(problem.effect))),
       ),
     ),
   );

@@ -14,7 +14,7 @@ export const PAGE_ROWS = 50;
  * @typedef {object} Column
  * @property {Content} title
  * @property {(row: Row) => Content} cell
- * @property {string} [look] classes: "figure" and "tight"; "medium" and "wide" show it only where there is that much space
+ * @property {string} [look] classes of tables.css; "medium", "wide" and "widest" show it only in so wide a table
  * @property {"ascending" | "descending"} [sorted]
  */
 

@@ -4,7 +4,7 @@ import { worded } from "../text/words.js";
 import { writeTags } from "../text/written.js";
 import { a, div, span } from "../ui/elements.js";
 import { quiet } from "../ui/layout.js";
-import { badge, chip } from "../ui/marks.js";
+import { badge } from "../ui/marks.js";
 
 /** @import { FoundVolume, Health, Load, Tags } from "../api/views.js" */
 /** @import { Column } from "../ui/table.js" */
@@ -32,7 +32,11 @@ export const tagLink = (tag) => a({ class: "chip", title: tag, href: `#/volumes$
 /** @param {FoundVolume} volume */
 export function otherTags({ tags }) {
   const others = writeTags(tags).filter((tag) => platformRank(tag.split("=")[0]) < 0);
-  return div({ class: "chips" }, others.slice(0, 2).map(tagLink), others.length > 2 && chip(`+${others.length - 2}`));
+  return div(
+    { class: "chips" },
+    others.slice(0, 2).map(tagLink),
+    others.length > 2 && span({ class: "chip", title: others.slice(2).join("\n") }, `+${others.length - 2}`),
+  );
 }
 
 /** @param {FoundVolume} volume */
@@ -60,11 +64,8 @@ const loadColumn = (title, text) => ({
   cell: ({ load }) => (load && iopsOf(load) ? text(load) : quiet(NOTHING)),
 });
 
-export const LOAD_COLUMNS = [
-  loadColumn("IOPS", (load) => iops(iopsOf(load))),
-  {
-    ...loadColumn("Throughput", (load) => rate(load.readBytesPerSecond + load.writeBytesPerSecond)),
-    look: "figure medium",
-  },
-  loadColumn("p99", (load) => latency(load.p99Ms)),
-];
+export const IOPS_COLUMN = loadColumn("IOPS", (load) => iops(iopsOf(load)));
+export const THROUGHPUT_COLUMN = loadColumn("Throughput", (load) =>
+  rate(load.readBytesPerSecond + load.writeBytesPerSecond),
+);
+export const P99_COLUMN = loadColumn("p99", (load) => latency(load.p99Ms));

@@ -10,7 +10,7 @@ import { empty } from "../ui/layout.js";
 import { loaded } from "../ui/problems.js";
 import { grid, PAGE_ROWS, pager, skipped } from "../ui/table.js";
 import { createVolume } from "./actions/shape.js";
-import { LOAD_COLUMNS, otherTags, volumeName, volumeState } from "./cells.js";
+import { IOPS_COLUMN, otherTags, P99_COLUMN, THROUGHPUT_COLUMN, volumeName, volumeState } from "./cells.js";
 import { selectionBar, selectionColumn, useSelection } from "./selection.js";
 
 /** @import { Polled } from "../api/poll.js" */
@@ -76,11 +76,12 @@ const columns = (selection, rows) => [
   sortable("name", { title: "Name", cell: volumeName }),
   { title: "State", look: "terse", cell: volumeState },
   !ownProject() && { title: "Project", look: "medium", cell: ({ project }) => project },
-  { title: "Tags", look: "wide", cell: otherTags },
+  { title: "Tags", look: "wide tags", cell: otherTags },
   sortable("size", { title: "Size", look: "figure", cell: ({ sizeBytes }) => size(sizeBytes) }),
   sortable("use", { title: "Used", look: "figure", cell: ({ allocatedBytes }) => size(allocatedBytes) }),
-  sortable("load", LOAD_COLUMNS[0]),
-  ...LOAD_COLUMNS.slice(1).map((column) => ({ ...column, look: "figure wide" })),
+  sortable("load", IOPS_COLUMN),
+  { ...THROUGHPUT_COLUMN, look: "figure widest" },
+  { ...P99_COLUMN, look: "figure wide" },
 ];
 
 /** @type {(sort: string, column: Column<FoundVolume>) => Column<FoundVolume>} */

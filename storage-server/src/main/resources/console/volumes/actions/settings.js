@@ -90,7 +90,7 @@ export const editLimits = (volumes, current) =>
     return {
       title: `Limits of ${called(volumes)}`,
       verb: "Save",
-      about: naming(volumes, "New limits hold at once. Write rates such as 200MiB, or “none” for no limit."),
+      about: naming(volumes, "New limits hold at once. A rate is a size such as 200MiB; “none” lifts a limit."),
       fields: [
         ...fields,
         {

@@ -73,8 +73,8 @@ const rollBack = ({ volume, name, full, path, id, createdAtMs }) =>
       {
         name: "keepAs",
         title: "Keep the present state as",
-        example: "before-rollback",
-        hint: "Optional. With this further snapshot nothing is lost.",
+        example: "Not kept",
+        hint: "Name a further snapshot, such as before-rollback, and nothing is lost.",
       },
     ],
     plan: ({ keepAs }) => ({
@@ -102,8 +102,8 @@ const protect = ({ name, full, path, id }) =>
       {
         name: "lock",
         title: "Lock for",
-        example: "30d",
-        hint: "Optional. Without a lock, the protection holds until somebody ends it.",
+        example: "No lock",
+        hint: "Such as 30d. Without a lock, the protection holds until somebody ends it.",
       },
     ],
     plan({ lock }) {

@@ -1,8 +1,8 @@
 import { v1 } from "../../api/http.js";
 import { usePoll } from "../../api/poll.js";
 import { iops, latency, percent } from "../../text/units.js";
-import { dotted, sentence, someOf, worded } from "../../text/words.js";
-import { div, h3, header, span } from "../../ui/elements.js";
+import { dotted, someOf, worded } from "../../text/words.js";
+import { div, h3, header, p, span, strong } from "../../ui/elements.js";
 import { card, note, quiet } from "../../ui/layout.js";
 import { widthOf } from "../../ui/marks.js";
 import { loaded } from "../../ui/problems.js";
@@ -32,10 +32,10 @@ export function ExplainCard({ name }) {
     "Where the time goes",
     note("Last 10 s, in the nodes"),
     loaded(explanation, ({ writes, reads, hints, missing }) => [
-      writes.perSecond > 0 && waterfall("A write", writes, stagesOf(writes)),
-      reads.perSecond > 0 && waterfall("A read", reads, readersOf(reads)),
+      writes.perSecond > 0 && waterfall("A write", writes, stagesOf(writes), true),
+      reads.perSecond > 0 && waterfall("A read", reads, readersOf(reads), false),
       writes.perSecond || reads.perSecond
-        ? hints.map((hint) => note(sentence(hint)))
+        ? hints.map((hint) => p(strong("Hint: "), hint))
         : note("Nothing was read or written. Under load, this shows which stage takes the time."),
       writes.perSecond > 0 &&
         writes.shared &&
@@ -60,8 +60,8 @@ const readersOf = ({ places }) =>
     .slice(0, READERS_SHOWN)
     .map((each) => ({ title: each.node, about: "", places: [each] }));
 
-/** @type {(subject: string, spent: TimeSpent, steps: Step[]) => Leaf} */
-function waterfall(subject, spent, steps) {
+/** @type {(subject: string, spent: TimeSpent, steps: Step[], inTurn: boolean) => Leaf} */
+function waterfall(subject, spent, steps, inTurn) {
   const shares = steps.map(({ places }) => places.reduce((sum, { share }) => sum + share, 0));
   const [largest] = spent.places;
   return div(
@@ -72,10 +72,11 @@ function waterfall(subject, spent, steps) {
     ),
     steps.map(({ title, about, places }, at) =>
       div(
-        span(title, " ", span({ class: "note" }, about)),
+        span(title),
+        note(about),
         div(
           { class: "track" },
-          span({ style: { width: widthOf(shares.slice(0, at).reduce((sum, share) => sum + share, 0)) } }),
+          span({ style: { width: widthOf(shares.slice(0, inTurn ? at : 0).reduce((sum, share) => sum + share, 0)) } }),
           places.map(({ node, dir, share }) =>
             span({ title: dotted(node, dir, percent(share)), style: { width: widthOf(share) } }),
           ),
@@ -86,6 +87,8 @@ function waterfall(subject, spent, steps) {
     ),
     largest?.dir &&
       largest.stage &&
-      note(`The largest part, ${percent(largest.share)}, is ${largest.stage} on ${largest.node} (${largest.dir}).`),
+      note(
+        `Each stripe is a disk. The widest, ${percent(largest.share)}, is ${largest.stage} on ${largest.node} (${largest.dir}).`,
+      ),
   );
 }

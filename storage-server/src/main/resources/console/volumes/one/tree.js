@@ -22,12 +22,12 @@ const NEWEST_SHOWN = 12;
 export function TreeCard({ volume }) {
   const [counting, setCounting] = useState(false);
   /** @type {Polled<Tree>} */
-  const tree = usePoll(v1`/volumes/${volume.name}/tree`, counting ? 3000 : 15_000);
+  const tree = usePoll(v1`/volumes/${volume.name}/tree`, counting ? 3000 : 30_000, volume.snapshots);
   useEffect(() => setCounting(tree.view?.complete === false), [tree.view]);
 
   return card(
     "Snapshots and clones",
-    tree.view && note(tree.view.complete ? `${size(tree.view.totalBytes)} with the volume` : "Counting…"),
+    tree.view?.entries[1] && note(tree.view.complete ? `${size(tree.view.totalBytes)} with the volume` : "Counting…"),
     loaded(tree, ({ entries, sharedBytes, cloneBytes, moreClones }) => {
       if (entries.length < 2) {
         return note("None yet. Take a snapshot to have a state that you can clone or roll back to.");
