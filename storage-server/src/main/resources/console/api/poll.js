@@ -54,7 +54,7 @@ export function usePoll(path, everyMs, cue) {
       }
       const { signal } = (asking = new AbortController());
       timer = setTimeout(() => {
-        report(last, Failure.of("the node is slow to answer"));
+        report(last, behind.get(last)?.why ?? Failure.of("the node is slow to answer"));
         setPolled((before) => ({ ...before, old: true }));
       }, OVERDUE_MS);
       const answer = await send({ method: "GET", path }, signal).catch(Failure.of);

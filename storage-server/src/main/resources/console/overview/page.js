@@ -28,7 +28,12 @@ export function OverviewPage({ overview }) {
       verdict(view, overview.old),
       view.volumes.total ? h(LoadCharts, { path: v1`/history` }) : noVolumes(),
       view.cluster &&
-        div({ class: "thirds" }, spaceCard(view, view.cluster), toleranceCard(view.cluster), workCard(view.cluster)),
+        div(
+          { class: "thirds" },
+          spaceCard(view, view.cluster),
+          toleranceCard(view.cluster, overview.old),
+          workCard(view.cluster),
+        ),
       div(
         { class: "split" },
         view.volumes.total > 0 && h(Busiest, {}),

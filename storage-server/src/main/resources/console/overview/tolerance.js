@@ -8,8 +8,17 @@ import { card, facts } from "../ui/layout.js";
 /**
  * What may fail now without harm?
  * @param {Cluster} cluster
+ * @param {boolean} [stale]
  */
-export function toleranceCard({ mayFail: { nodes, neededNodes, zones, neededZones } }) {
+export function toleranceCard({ mayFail: { nodes, neededNodes, zones, neededZones } }, stale) {
+  if (stale) {
+    return card(
+      "What may fail now",
+      null,
+      p({ class: "lead" }, "Unknown"),
+      p({ class: "quiet" }, "Stop no node until the figures are current again."),
+    );
+  }
   const anyZone = zones.length > 0 && !neededZones.length;
   const [answer, reason] = !nodes.length
     ? ["No node", "Each node that is up is needed for a majority. Stop none of them."]

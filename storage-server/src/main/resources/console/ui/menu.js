@@ -14,7 +14,7 @@ export function Menu({ title, items }) {
     if (opener.current && list.current?.togglePopover()) {
       const { top, right, bottom } = opener.current.getBoundingClientRect();
       const { offsetWidth, offsetHeight, style } = list.current;
-      style.left = `${scrollX + Math.max(8, right - offsetWidth)}px`;
+      style.right = `${document.documentElement.clientWidth - scrollX - Math.max(right, offsetWidth + 8)}px`;
       style.top = `${scrollY + (bottom + offsetHeight + 8 > innerHeight ? Math.max(0, top - offsetHeight - 4) : bottom + 4)}px`;
       list.current.querySelector("button")?.focus();
     }

@@ -43,7 +43,7 @@ export function useSelection(filter, rows) {
 export function selectionColumn({ has, tick }, rows) {
   /** @type {(title: string, volumes: FoundVolume[]) => Leaf} */
   function box(title, volumes) {
-    const checked = volumes.every(has);
+    const checked = volumes.length > 0 && volumes.every(has);
     return label(
       unseen(title),
       input({
