@@ -2,9 +2,11 @@ package io.mirach.tls;
 
 import java.net.InetAddress;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -24,6 +26,7 @@ public final class Strangers {
     // The oldest first. One that has closed stays for its time, so that the rate is bounded too.
     private final Map<Object, Stranger> waiting = new LinkedHashMap<>();
     private final Map<InetAddress, Integer> ofAddress = new HashMap<>();
+    private final Set<Object> busy = new HashSet<>();
 
     Strangers() {
         this(CompletableFuture.delayedExecutor(PATIENCE_SECONDS, TimeUnit.SECONDS, Runnable::run));
@@ -55,8 +58,32 @@ public final class Strangers {
                             : Optional.empty();
         }
         oldest.ifPresent(this::end);
-        later.execute(() -> end(connection));
+        endLater(connection);
         return true;
+    }
+
+    /**
+     * A browser is loading the console there. The connection still counts, but gets another term.
+     */
+    public synchronized void busy(Object connection) {
+        if (waiting.containsKey(connection)) {
+            busy.add(connection);
+        }
+    }
+
+    private void endLater(Object connection) {
+        later.execute(
+                () -> {
+                    if (wasBusy(connection)) {
+                        endLater(connection);
+                    } else {
+                        end(connection);
+                    }
+                });
+    }
+
+    private synchronized boolean wasBusy(Object connection) {
+        return busy.remove(connection);
     }
 
     /** The caller on that connection has proven who it is. */

@@ -1,5 +1,6 @@
 package io.mirach.cli;
 
+import io.mirach.cli.access.AccessCommandProvider;
 import io.mirach.cli.cluster.ClusterCommandProvider;
 import io.mirach.cli.load.LoadCommandProvider;
 import io.mirach.cli.volume.VolumeCommandProvider;
@@ -18,7 +19,8 @@ public record CliRun(int exitCode, String out, String err) {
             List.of(
                     new ClusterCommandProvider(),
                     new VolumeCommandProvider(),
-                    new LoadCommandProvider());
+                    new LoadCommandProvider(),
+                    new AccessCommandProvider());
 
     /** The same, and what else a module contributes. */
     static List<CommandProvider> commandsAnd(CommandProvider more) {

@@ -21,6 +21,17 @@ class StrangersTest {
     }
 
     @Test
+    void aConnectionThatLoadsTheConsoleEndsAfterItsFirstIdleTerm() throws UnknownHostException {
+        connect(1, 1);
+        strangers.busy(1);
+
+        timers.remove(0).run();
+        assertThat(closed).isEmpty();
+        timers.remove(0).run();
+        assertThat(closed).containsExactly(1);
+    }
+
+    @Test
     void oneAddressIsBoundedUntilItsTimeIsOverOrItIsKnown() throws UnknownHostException {
         for (int i = 0; i < Strangers.MAX_PER_ADDRESS; i++) {
             assertThat(connect(i, 1)).isTrue();

@@ -138,10 +138,7 @@ public final class AdminServer implements AutoCloseable {
                                 config.jetty.addConnector(
                                         (server, http) ->
                                                 ApiConnectors.socket(server, http, file)));
-        config.jetty.modifyServer(
-                server ->
-                        server.setHandler(
-                                new ConsoleFiles(guard, listening.authenticator()::isClosed)));
+        config.jetty.modifyServer(server -> server.setHandler(consoleFiles()));
         config.routes.before(this::refuseWebPages);
         config.routes.before(callers::identify);
         config.jetty.modifyServletContextHandler(
@@ -151,6 +148,14 @@ public final class AdminServer implements AutoCloseable {
         ApiRoutes routes = ApiRoutes.all();
         routes.install(config, node);
         ErrorAnswers.install(config, routes.table(), callers);
+    }
+
+    private ConsoleFiles consoleFiles() {
+        Authenticator authenticator = listening.authenticator();
+        return new ConsoleFiles(
+                guard,
+                authenticator::isClosed,
+                request -> authenticator.strangers().busy(ApiConnectors.transportOf(request)));
     }
 
     private void refuseWebPages(Context request) {

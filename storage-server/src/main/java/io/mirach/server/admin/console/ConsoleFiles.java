@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
@@ -22,19 +23,20 @@ import org.eclipse.jetty.util.Callback;
  * for a caller, so it needs none of the API's places. Thread-safe.
  */
 public final class ConsoleFiles extends Handler.Wrapper {
-    private static final long YOUNG_CONNECTION_MS = 1000;
-
     private final WebPageGuard guard;
     private final BooleanSupplier closed;
+    private final Consumer<Request> loading;
     // Each file has one path, so the class path bounds it.
     private final Map<String, ConsoleFile> files = new ConcurrentHashMap<>();
 
     /**
      * @param closed whether the cluster refuses strangers
+     * @param loading keeps a stranger's connection from being cut in the middle of a file
      */
-    public ConsoleFiles(WebPageGuard guard, BooleanSupplier closed) {
+    public ConsoleFiles(WebPageGuard guard, BooleanSupplier closed, Consumer<Request> loading) {
         this.guard = guard;
         this.closed = closed;
+        this.loading = loading;
     }
 
     @Override
@@ -43,25 +45,19 @@ public final class ConsoleFiles extends Handler.Wrapper {
         if (file.isEmpty() || isRefused(request)) {
             return super.handle(request, response, sent);
         }
-        if (closed.getAsBoolean()) {
-            if (crossesNetworkInPlainText(request)) {
-                // Before somebody pastes a token into the page.
-                response.setStatus(HttpStatus.TEMPORARY_REDIRECT_307);
-                response.getHeaders()
-                        .put(
-                                HttpHeader.LOCATION,
-                                "https://"
-                                        + request.getHttpURI().getAuthority()
-                                        + request.getHttpURI().getPath());
-                sent.succeeded();
-                return true;
-            }
-            // A stranger's connection is cut after a few seconds, even in the middle of a file.
-            long openedMs = request.getConnectionMetaData().getConnection().getCreatedTimeStamp();
-            if (Request.getTimeStamp(request) - openedMs > YOUNG_CONNECTION_MS) {
-                response.getHeaders().put(HttpHeader.CONNECTION, "close");
-            }
+        if (closed.getAsBoolean() && crossesNetworkInPlainText(request)) {
+            // Before somebody pastes a token into the page.
+            response.setStatus(HttpStatus.TEMPORARY_REDIRECT_307);
+            response.getHeaders()
+                    .put(
+                            HttpHeader.LOCATION,
+                            "https://"
+                                    + request.getHttpURI().getAuthority()
+                                    + request.getHttpURI().getPath());
+            sent.succeeded();
+            return true;
         }
+        loading.accept(request);
         send(file.get(), request.getHeaders(), response, sent);
         return true;
     }

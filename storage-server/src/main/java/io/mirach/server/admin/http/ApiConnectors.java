@@ -21,6 +21,7 @@ import org.eclipse.jetty.server.Connector;
 import org.eclipse.jetty.server.DetectorConnectionFactory;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
+import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.SecureRequestCustomizer;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
@@ -74,11 +75,11 @@ public final class ApiConnectors {
 
     /** The socket that a request came by. */
     static Object transportOf(Context request) {
-        Object transport =
-                ServletContextRequest.getServletContextRequest(request.req())
-                        .getConnectionMetaData()
-                        .getConnection()
-                        .getEndPoint();
+        return transportOf(ServletContextRequest.getServletContextRequest(request.req()));
+    }
+
+    public static Object transportOf(Request request) {
+        Object transport = request.getConnectionMetaData().getConnection().getEndPoint();
         while (transport instanceof EndPoint layer) {
             transport = layer.getTransport();
         }

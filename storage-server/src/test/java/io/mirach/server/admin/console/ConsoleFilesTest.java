@@ -37,7 +37,7 @@ class ConsoleFilesTest {
     @BeforeAll
     void start() throws Exception {
         server.addConnector(afar);
-        server.setHandler(new ConsoleFiles(new WebPageGuard(address), () -> true));
+        server.setHandler(new ConsoleFiles(new WebPageGuard(address), () -> true, request -> {}));
         server.start();
     }
 
