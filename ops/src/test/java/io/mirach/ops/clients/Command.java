@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /** Runs a command to its end, or beside the test, with its output in a file. */
-final class Command {
+public final class Command {
     private final ProcessBuilder builder;
     private final Path output;
 
@@ -28,21 +28,21 @@ final class Command {
         builder.environment().merge("PATH", "/usr/sbin:/sbin", (path, more) -> path + ":" + more);
     }
 
-    static Command of(String... words) {
+    public static Command of(String... words) {
         return new Command(List.of(words));
     }
 
-    static Command of(List<String> words) {
+    public static Command of(List<String> words) {
         return new Command(words);
     }
 
-    Command env(String name, String value) {
+    public Command env(String name, String value) {
         builder.environment().put(name, value);
         return this;
     }
 
     /** Starts it beside the test. */
-    Running start() {
+    public Running start() {
         try {
             return new Running(builder.start(), builder.command(), output);
         } catch (IOException e) {
@@ -51,7 +51,7 @@ final class Command {
     }
 
     /** Runs it to its end, which must be a success, and returns its output. */
-    String run(Duration limit) {
+    public String run(Duration limit) {
         Result result = start().end(limit);
         assertThat(result.exitCode())
                 .as("%s%n%s", String.join(" ", builder.command()), result.output())
@@ -59,9 +59,10 @@ final class Command {
         return result.output();
     }
 
-    record Result(int exitCode, String output) {}
+    public record Result(int exitCode, String output) {}
 
-    record Running(Process process, List<String> words, Path outputFile) implements AutoCloseable {
+    public record Running(Process process, List<String> words, Path outputFile)
+            implements AutoCloseable {
         Result end(Duration limit) {
             try {
                 if (!process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS)) {

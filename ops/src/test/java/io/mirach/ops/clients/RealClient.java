@@ -11,12 +11,12 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Finds the real clients that a test drives. Without them a test is skipped; in CI it fails. */
-final class RealClient {
+public final class RealClient {
     private static final String REQUIRE = "MIRACH_REQUIRE_CLIENTS";
 
     private RealClient() {}
 
-    static void require(String... tools) {
+    public static void require(String... tools) {
         for (String tool : tools) {
             if (!onPath(tool)) {
                 missing("the client '" + tool + "' is not installed");

@@ -1,0 +1,133 @@
+package io.mirach.ops.console;
+
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.microsoft.playwright.options.AriaRole;
+import com.microsoft.playwright.options.ColorScheme;
+import io.mirach.ops.clients.RealClient;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The console of a closed cluster, in a Chromium that has imported the cluster's CA. */
+@Tag("slow")
+class ClosedConsoleIT extends ConsoleCases {
+    private static final String RECORD_ANSWERS =
+            """
+            () => {
+                const original = fetch;
+                window.answers = "";
+                window.fetch = async (...request) => {
+                    const answer = await original(...request);
+                    const text = await answer.clone().text();
+                    answers += text;
+                    return answer;
+                };
+            }
+            """;
+
+    @AutoClose private Nginx proxy;
+
+    @BeforeAll
+    void start(@TempDir Path folder) throws IOException {
+        RealClient.require("nginx", "openssl");
+        form(folder, true);
+        proxy = new Nginx(folder, cluster, 3);
+        chromium = new Chromium(folder, List.of(cluster.authority(), proxy.certificate));
+    }
+
+    @Override
+    ColorScheme colours() {
+        return ColorScheme.DARK;
+    }
+
+    @Test
+    @EnabledIfSystemProperty(named = THOROUGH, matches = "true")
+    void theCommandsThatFormsShowWork() {
+        try (Tab tab = open()) {
+            new OtherForms(tab, cluster, Person.Way.COMMAND).use();
+        }
+    }
+
+    @Test
+    void theCurlCallsThatFormsShowWork() {
+        try (Tab tab = open()) {
+            new OtherForms(tab, cluster, Person.Way.CURL).use();
+        }
+    }
+
+    @Test
+    void aLinkLogsInOnceThroughAProxyOfAnotherNodeUnderAPath() {
+        String link = cluster.mirach("console --url " + proxy.url());
+        try (Tab tab = chromium.open(link)) {
+            Person alice = new Person(tab, cluster, Person.Way.CLICKS);
+            tab.shows("Nodes up");
+            assertThat(tab.page).hasURL(proxy.url() + "/#/");
+            assertThat(tab.page.context().cookies())
+                    .map(cookie -> cookie.path)
+                    .containsExactly("/mirach/v1");
+
+            tab.visit("/volumes/marked", "marked");
+            tab.page.reload();
+            alice.press("Snapshot").type("Name", "proxied").send("Take snapshot");
+            assertThat(cluster.mirach("snapshot ls marked")).contains("proxied");
+
+            alice.press("Log out");
+            tab.shows("paste a token");
+            assertThat(tab.page.context().cookies()).isEmpty();
+            tab.page.navigate(link);
+            assertThat(tab.page.getByRole(AriaRole.ALERT)).containsText("has been used");
+            tab.checkAccessibility();
+        }
+    }
+
+    @Test
+    void aTenantFindsNothingOfAnotherProjectAndLeavesWithTheirToken() {
+        for (String project : List.of("ours", "foreign")) {
+            cluster.mirach("project set " + project);
+            cluster.mirach(
+                    "volume create %s-db --size 8MiB --project %1$s --tag 'a=%s'"
+                            .formatted(project, MARKUP));
+        }
+        String token = cluster.mirach("token create tina --role project-admin --project ours");
+        try (Tab tab = chromium.open("https://" + cluster.address(2) + "/")) {
+            tab.page.evaluate(RECORD_ANSWERS);
+            tab.page.getByLabel("Token").fill(token);
+            tab.page.keyboard().press("Enter");
+            tab.shows("Your volumes are well");
+            assertThat(tab.named(AriaRole.LINK, "Nodes")).hasCount(0);
+            for (String title :
+                    List.of("Nodes", "Projects", "Users", "Gateways", "Trash", "Audit")) {
+                tab.visit("/" + title.toLowerCase(Locale.ROOT), title);
+            }
+            showsMarkupAsText(tab);
+            tab.visit("/volumes?q=-db", "All volumes");
+            tab.shows("1 volume");
+            tab.visit("/volumes/ours-db", "ours-db");
+            assertThat((String) tab.page.evaluate("answers"))
+                    .contains("ours-db")
+                    .doesNotContain("foreign", "marked");
+
+            tab.visit("/volumes?project=foreign", "All volumes");
+            tab.lacks("foreign-db");
+            tab.visit("/volumes/foreign-db", "foreign-db");
+            tab.shows("There is no such volume");
+
+            cluster.mirach("access revoke user tina");
+            tab.shows("paste a token");
+        }
+    }
+
+    @Test
+    void rootOnANodeGetsALinkThatLogsNobodyIn() {
+        assertThat(cluster.asRoot(2, "console")).endsWith("://" + cluster.address(2) + "/");
+    }
+}
