@@ -15,4 +15,5 @@ function Console() {
   return h(Frame, { caller, key: [caller.name, caller.role, ...caller.projects].join() });
 }
 
+document.body.replaceChildren();
 render(h(Console, {}), document.body);

@@ -2,9 +2,9 @@ import { v1 } from "../../api/http.js";
 import { usePoll } from "../../api/poll.js";
 import { iops, latency, percent } from "../../text/units.js";
 import { dotted, someOf, worded } from "../../text/words.js";
-import { div, h3, header, p, span, strong } from "../../ui/elements.js";
+import { div, h3, header, span } from "../../ui/elements.js";
 import { card, note, quiet } from "../../ui/layout.js";
-import { widthOf } from "../../ui/marks.js";
+import { chip, widthOf } from "../../ui/marks.js";
 import { loaded } from "../../ui/problems.js";
 
 /** @import { Polled } from "../../api/poll.js" */
@@ -35,7 +35,7 @@ export function ExplainCard({ name }) {
       writes.perSecond > 0 && waterfall("A write", writes, stagesOf(writes), true),
       reads.perSecond > 0 && waterfall("A read", reads, readersOf(reads), false),
       writes.perSecond || reads.perSecond
-        ? hints.map((hint) => p(strong("Hint: "), hint))
+        ? hints.map((hint) => note(chip("Hint"), " ", hint))
         : note("Nothing was read or written. Under load, this shows which stage takes the time."),
       writes.perSecond > 0 &&
         writes.shared &&

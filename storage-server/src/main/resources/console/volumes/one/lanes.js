@@ -16,7 +16,7 @@
  */
 export function intoLanes(entries) {
   const toHead = new Set();
-  for (const { kind, key, parent } of entries.toReversed()) {
+  for (const { kind, key, parent } of [...entries].reverse()) {
     if (kind === "HEAD" || toHead.has(key)) {
       toHead.add(key).add(parent);
     }
