@@ -21,13 +21,22 @@ export const ownProject = () => session.value?.projects[0] ?? "";
 /** Whether the cluster serves this caller without a login. */
 export const isOpen = () => session.value?.role === "anyone";
 
+// A late answer must not undo a login, or the answer to a later question.
+let turn = 0;
+
 export async function askSession() {
-  session.set(await get(v1`/session`));
+  const mine = ++turn;
+  const caller = await get(v1`/session`);
+  if (mine === turn) {
+    session.set(caller);
+  }
 }
 
 /** @param {{token: string} | {code: string}} proof */
 export async function logIn(proof) {
-  session.set((await send({ method: "POST", path: v1`/session`, body: proof })).view);
+  const { view } = await send({ method: "POST", path: v1`/session`, body: proof });
+  turn++;
+  session.set(view);
 }
 
 export async function logOut() {
@@ -36,3 +45,14 @@ export async function logOut() {
 }
 
 apiEvents.addEventListener("unauthenticated", () => askSession().catch(() => session.set(undefined)));
+
+/** All tabs share the cookie, so another may have logged in as somebody else. */
+function askAgain() {
+  if (session.value && !document.hidden) {
+    // The page's polls say so if the node does not answer.
+    askSession().catch(() => {});
+  }
+}
+
+document.addEventListener("visibilitychange", askAgain);
+addEventListener("focus", askAgain);

@@ -3,6 +3,7 @@ package io.mirach.ops.console;
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.microsoft.playwright.Page;
 import com.microsoft.playwright.options.AriaRole;
 import com.microsoft.playwright.options.ColorScheme;
 import io.mirach.ops.clients.RealClient;
@@ -123,6 +124,27 @@ class ClosedConsoleIT extends ConsoleCases {
 
             cluster.mirach("access revoke user tina");
             tab.shows("paste a token");
+        }
+    }
+
+    @Test
+    void aTabFollowsTheLoginOfAnother() {
+        cluster.mirach("project set tabs");
+        String token = cluster.mirach("token create tom --role project-user --project tabs");
+        try (Tab tab = open()) {
+            Page other = tab.page.waitForPopup(() -> tab.page.evaluate("void open('#/login')"));
+            other.getByLabel("Token").fill(token);
+            other.keyboard().press("Enter");
+            assertThat(other.locator("body")).containsText("project-user");
+
+            // Headless, every tab believes that it has the focus.
+            tab.page.evaluate("dispatchEvent(new Event('focus'))");
+            assertThat(tab.page.locator("body")).containsText("project-user");
+
+            other.navigate(cluster.mirach("console --endpoint " + cluster.address(1)));
+            assertThat(other.locator("body")).containsText("alice");
+            tab.lookAgain();
+            assertThat(tab.page.locator("body")).containsText("alice");
         }
     }
 
