@@ -77,6 +77,7 @@ export type FoundVolume = AnyVolume & {
   state: string;
   health: Health;
   gateways: string[];
+  orderedAt: string[];
   load: Load | null;
 };
 export type FoundVolumes = { total: number; matching: number; volumes: FoundVolume[] };

@@ -60,7 +60,9 @@ export function selectionColumn({ has, tick }, rows) {
 /** @type {(selection: VolumeSelection, matching: number, pathOf: (skip: number, rows: number) => string) => Leaf} */
 export function selectionBar({ volumes, replace }, matching, pathOf) {
   const selectAll = () => get(pathOf(0, MOST)).then((found) => replace(found.volumes), announceFailure);
-  const held = volumes.flatMap((volume) => volume.gateways.map((gateway) => ({ volume, gateway, ordered: true })));
+  const held = volumes.flatMap((volume) =>
+    volume.gateways.map((gateway) => ({ volume, gateway, ordered: volume.orderedAt.includes(gateway) })),
+  );
   /** @type {(offered: Action) => Action} */
   const clearing = (offered) => ({
     ...offered,

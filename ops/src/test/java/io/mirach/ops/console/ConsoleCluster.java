@@ -56,6 +56,7 @@ final class ConsoleCluster implements AutoCloseable {
                 "hv",
                 "endpoints: [" + String.join(", ", address(1), address(2), address(3)) + "]",
                 "listen: [unix://" + folder.resolve("nbd.sock") + "]",
+                "auto-attach: " + !closed,
                 "state-dir: " + folder.resolve("state-hv"));
         IntStream.rangeClosed(1, 3).forEach(this::awaitAnswer);
         if (closed) {
@@ -130,6 +131,10 @@ final class ConsoleCluster implements AutoCloseable {
 
     String address(int node) {
         return "127.0.0.1:" + port(node);
+    }
+
+    String nbdUri(String volume) {
+        return "nbd+unix:///" + volume + "?socket=" + folder.resolve("nbd.sock");
     }
 
     Path authority() {

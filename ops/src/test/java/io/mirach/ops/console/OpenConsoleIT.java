@@ -1,6 +1,11 @@
 package io.mirach.ops.console;
 
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+
+import com.microsoft.playwright.options.AriaRole;
 import com.microsoft.playwright.options.ColorScheme;
+import io.mirach.ops.clients.Command;
+import io.mirach.ops.clients.RealClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -38,5 +43,24 @@ class OpenConsoleIT extends ConsoleCases {
     @EnabledIfSystemProperty(named = THOROUGH, matches = "true")
     void aVolumeLivesByTheCurlCallsThatFormsShow() {
         live(Person.Way.CURL);
+    }
+
+    @Test
+    @SuppressWarnings("try") // The guest only has to run.
+    void theListDetachesAVolumeThatNobodyOrderedAsItsOwnPageDoes() {
+        RealClient.require("qemu-io");
+        cluster.mirach("volume create unordered --size 8MiB");
+        String uri = cluster.nbdUri("unordered");
+        try (Command.Running guest =
+                        Command.of("qemu-io", "-f", "raw", "-c", "sleep 600000", uri).start();
+                Tab tab = open()) {
+            cluster.awaitOutput("gateway ls -o json", "unordered");
+            new Person(tab, cluster, Person.Way.CLICKS)
+                    .follow("Volumes")
+                    .tick("Select unordered")
+                    .choose("the selected volumes", "Detach")
+                    .press("Detach");
+            assertThat(tab.page.getByRole(AriaRole.ALERT)).containsText("is alive and holds");
+        }
     }
 }

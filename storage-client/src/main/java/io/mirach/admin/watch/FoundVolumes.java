@@ -19,6 +19,7 @@ public record FoundVolumes(
     /**
      * @param allocatedBytes stored, before replication; empty while it is counted
      * @param gateways that hold it, or have the order to offer it
+     * @param orderedAt those of the gateways that have the order
      * @param load of the last 10 s; empty if it was not measured
      */
     public record Row(
@@ -32,6 +33,7 @@ public record FoundVolumes(
             StatusView.Health health,
             int snapshots,
             List<String> gateways,
+            List<String> orderedAt,
             long createdAtMs,
             Optional<LoadView> load) {}
 }

@@ -226,6 +226,7 @@ public record WatchAdmin(
                                 access.exports().stream().map(Export::gateway))
                         .distinct()
                         .toList(),
+                access.exports().stream().map(Export::gateway).toList(),
                 volume.createdAtMs(),
                 load);
     }
