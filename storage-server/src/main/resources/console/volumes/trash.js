@@ -1,6 +1,7 @@
 import { v1 } from "../api/http.js";
 import { usePoll } from "../api/poll.js";
 import { actionButton, actionColumn, actionMenu } from "../forms/actions.js";
+import { parameter } from "../state/place.js";
 import { count, size } from "../text/units.js";
 import { div, strong } from "../ui/elements.js";
 import { empty, quiet } from "../ui/layout.js";
@@ -20,7 +21,8 @@ export function TrashPage({ top }) {
   /** @type {Polled<Trashed[]>} */
   const trash = usePoll(v1`/trash`, 60_000);
   return [
-    top(!!trash.view?.length && actionButton({ ...purge(trash.view), text: "Empty the trash" })),
+    // Not during a search: it would also purge what the search hides.
+    top(!parameter("q") && !!trash.view?.length && actionButton({ ...purge(trash.view), text: "Empty the trash" })),
     loaded(trash, (volumes) =>
       volumes.length
         ? listing(volumes, COLUMNS)

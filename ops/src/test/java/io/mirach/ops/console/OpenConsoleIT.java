@@ -63,4 +63,20 @@ class OpenConsoleIT extends ConsoleCases {
             assertThat(tab.page.getByRole(AriaRole.ALERT)).containsText("is alive and holds");
         }
     }
+
+    @Test
+    void theTrashCannotBeEmptiedWhileASearchHidesPartOfIt() {
+        cluster.mirach("volume create rubbish --size 8MiB");
+        cluster.paste("mirach volume rm rubbish", "rubbish");
+        try (Tab tab = open()) {
+            tab.visit("/trash?q=other", "Trash");
+            tab.shows("Nothing matches");
+            tab.lacks("Empty the trash");
+            new Person(tab, cluster, Person.Way.CLICKS)
+                    .follow("Clear the filters")
+                    .press("Empty the trash")
+                    .confirm("no way back", "rubbish")
+                    .send("Delete for good");
+        }
+    }
 }
