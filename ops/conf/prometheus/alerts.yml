@@ -1,5 +1,6 @@
 # Alerts for Prometheus: name this file in rule_files. See docs/metrics.md.
 # Each cluster needs a scrape job of its own, whose name begins with "mirach".
+# The name of a job for gateways also contains "gateway".
 groups:
   - name: mirach
     rules:
@@ -27,6 +28,14 @@ groups:
           summary: 'No meta leader tells the health of the cluster'
           remedy: 'mirach status'
 
+      - alert: MirachClusterDown
+        expr: max by (job) (up{job=~"mirach.*",job!~".*gateway.*"}) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'No node of the cluster answers'
+          remedy: 'look at the nodes, their network and the token of the scrape job'
+
       - alert: MirachDown
         expr: up{job=~"mirach.*"} == 0
         for: 5m
@@ -37,6 +46,8 @@ groups:
 
       - alert: MirachGroupWithoutLeader
         expr: sum by (job, group) (mirach_replica_leads) == 0
+        # Nodes are scraped at different times, so a hand-over can look like no leader.
+        for: 1m
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.group }} has no leader'

@@ -41,6 +41,21 @@ tests:
   - interval: 1m
     input_series:
       - {series: 'up{job="mirach",instance="a"}', values: 0x20}
+      - {series: 'up{job="mirach",instance="b"}', values: 1x9 0x10}
+      - {series: 'up{job="mirach-second",instance="c"}', values: 1x20}
+      - {series: 'up{job="mirach-gateway",instance="d"}', values: 0x20}
+      - {series: 'up{job="other"}', values: 0x20}
+    alert_rule_test:
+      - {alertname: MirachClusterDown, eval_time: 10m}
+      - alertname: MirachClusterDown
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: mirach}
+            exp_annotations: {summary: 'No node of the cluster answers', remedy: 'look at the nodes, their network and the token of the scrape job'}
+
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="mirach",instance="a"}', values: 0x20}
       - {series: 'up{job="mirach",instance="b"}', values: 1x20}
       - {series: 'up{job="other"}', values: 0x20}
     alert_rule_test:
@@ -53,12 +68,14 @@ tests:
 
   - interval: 1m
     input_series:
-      - {series: 'mirach_replica_leads{job="mirach",instance="a",group="pg1"}', values: 1x9 0x9}
-      - {series: 'mirach_replica_leads{job="mirach",instance="b",group="pg1"}', values: 0x20}
+      - {series: 'mirach_replica_leads{job="mirach",instance="a",group="pg1"}', values: 1x4 0x14}
+      - {series: 'mirach_replica_leads{job="mirach",instance="b",group="pg1"}', values: 0x5 1x3 0x9}
     alert_rule_test:
-      - {alertname: MirachGroupWithoutLeader, eval_time: 9m}
+      # A hand-over between the scrapes of a and b.
+      - {alertname: MirachGroupWithoutLeader, eval_time: 5m}
+      - {alertname: MirachGroupWithoutLeader, eval_time: 10m}
       - alertname: MirachGroupWithoutLeader
-        eval_time: 10m
+        eval_time: 11m
         exp_alerts:
           - exp_labels: {severity: critical, job: mirach, group: pg1}
             exp_annotations: {summary: 'pg1 has no leader', remedy: 'mirach advise; see docs/recovery.md'}
