@@ -12,13 +12,15 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Bounds the connections of callers who have not proven who they are: each has five seconds, and
- * one address has fifty a second. Connections of known callers do not count. Thread-safe.
+ * Bounds the connections of callers who have not proven who they are: each has five seconds, or up
+ * to a minute while it loads the console. One address has 250 at a time. Connections of known
+ * callers do not count. Thread-safe.
  */
 public final class Strangers {
     public static final int MAX_CONNECTIONS = 4096;
     static final int MAX_PER_ADDRESS = 250;
     private static final long PATIENCE_SECONDS = 5;
+    static final int MAX_TERMS = 12;
 
     private record Stranger(InetAddress from, Runnable close) {}
 
@@ -58,12 +60,13 @@ public final class Strangers {
                             : Optional.empty();
         }
         oldest.ifPresent(this::end);
-        endLater(connection);
+        endLater(connection, 1);
         return true;
     }
 
     /**
-     * A browser is loading the console there. The connection still counts, but gets another term.
+     * A browser is loading the console there. The connection still counts, but gets another term,
+     * up to {@link #MAX_TERMS}.
      */
     public synchronized void busy(Object connection) {
         if (waiting.containsKey(connection)) {
@@ -71,11 +74,11 @@ public final class Strangers {
         }
     }
 
-    private void endLater(Object connection) {
+    private void endLater(Object connection, int term) {
         later.execute(
                 () -> {
-                    if (wasBusy(connection)) {
-                        endLater(connection);
+                    if (term < MAX_TERMS && wasBusy(connection)) {
+                        endLater(connection, term + 1);
                     } else {
                         end(connection);
                     }
@@ -96,6 +99,7 @@ public final class Strangers {
     }
 
     private synchronized Optional<Stranger> remove(Object connection) {
+        busy.remove(connection);
         Optional<Stranger> gone = Optional.ofNullable(waiting.remove(connection));
         gone.ifPresent(
                 stranger ->

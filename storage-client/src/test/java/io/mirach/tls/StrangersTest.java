@@ -32,6 +32,17 @@ class StrangersTest {
     }
 
     @Test
+    void aConnectionThatKeepsLoadingEndsAfterItsLastTerm() throws UnknownHostException {
+        connect(1, 1);
+        for (int term = 0; term < Strangers.MAX_TERMS; term++) {
+            assertThat(closed).isEmpty();
+            strangers.busy(1);
+            timers.remove(0).run();
+        }
+        assertThat(closed).containsExactly(1);
+    }
+
+    @Test
     void oneAddressIsBoundedUntilItsTimeIsOverOrItIsKnown() throws UnknownHostException {
         for (int i = 0; i < Strangers.MAX_PER_ADDRESS; i++) {
             assertThat(connect(i, 1)).isTrue();
