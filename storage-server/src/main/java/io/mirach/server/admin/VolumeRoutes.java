@@ -71,6 +71,7 @@ final class VolumeRoutes {
                         });
         routes.post(Routes.VOLUME_SETTINGS, Permission.CHANGE_VOLUMES)
                 .named("changeVolumeSettings", "Change a volume's limits, labels or reads")
+                .details("`limits` also needs the permission `MAINTAIN`, which tenants lack.")
                 .body(VolumeSettings.class)
                 .answers(
                         VolumeView.class,

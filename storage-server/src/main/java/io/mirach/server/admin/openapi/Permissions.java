@@ -5,12 +5,17 @@ import static java.util.stream.Collectors.joining;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.mirach.model.trust.Permission;
 import io.mirach.model.trust.Role;
+import io.mirach.server.admin.console.Sessions;
 import java.util.Arrays;
 import java.util.List;
 
 /** Describes who may call, and how they prove it. */
 final class Permissions {
     private static final String TOKEN = "token";
+    private static final String COOKIE = "sessionCookie";
+    private static final String HEADER = "sessionHeader";
+    private static final String CERTIFICATE = "certificate";
+    private static final String SOCKET = "adminSocket";
 
     private Permissions() {}
 
@@ -20,6 +25,24 @@ final class Permissions {
                 .put("type", "http")
                 .put("scheme", "bearer")
                 .put("description", "From `mirach token create`. An open cluster needs none.");
+        schemes.putObject(COOKIE)
+                .put("type", "apiKey")
+                .put("in", "cookie")
+                .put("name", "mirach-CLUSTER_ID")
+                .put("description", "From `createSession`. Its name ends with the cluster's id.");
+        schemes.putObject(HEADER)
+                .put("type", "apiKey")
+                .put("in", "header")
+                .put("name", Sessions.HEADER)
+                .put("description", "With any value. The cookie counts only with it.");
+        schemes.putObject(CERTIFICATE)
+                .put("type", "mutualTLS")
+                .put("description", "Of a node, gateway or client: see `x-roles`.");
+        schemes.putObject(SOCKET)
+                .put("type", "mutualTLS")
+                .put(
+                        "description",
+                        "Root at a node's admin socket. It needs no TLS, but OpenAPI has no other type for a proof by the connection.");
         return schemes;
     }
 
@@ -36,6 +59,18 @@ final class Permissions {
         var ways = operation.putArray("security");
         if (rolesWith(permission).stream().anyMatch(Role::isUser)) {
             ways.addObject().putArray(TOKEN);
+            // A session cannot make another.
+            if (permission != Permission.OPEN_CONSOLE) {
+                ObjectNode session = ways.addObject();
+                session.putArray(COOKIE);
+                session.putArray(HEADER);
+            }
+        }
+        if (rolesWith(permission).stream().anyMatch(Role::isMachine)) {
+            ways.addObject().putArray(CERTIFICATE);
+        }
+        if (permission.isGivenTo(Role.LOCAL)) {
+            ways.addObject().putArray(SOCKET);
         }
         if (permission.isGivenTo(Role.ANYONE)) {
             ways.addObject();

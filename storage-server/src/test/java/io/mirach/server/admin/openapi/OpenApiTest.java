@@ -111,6 +111,29 @@ class OpenApiTest {
     }
 
     @Test
+    void everyOperationSaysHowItsCallersProveThemselves() {
+        // An empty list would mean that nobody has to.
+        assertThat(DOCUMENT.get("paths").findValues("security"))
+                .hasSameSizeAs(TABLE)
+                .noneMatch(JsonNode::isEmpty)
+                .flatMap(
+                        ways ->
+                                ways.valueStream()
+                                        .flatMap(JsonNode::propertyStream)
+                                        .map(Map.Entry::getKey)
+                                        .toList())
+                .hasSameElementsAs(
+                        DOCUMENT.at("/components/securitySchemes")
+                                .propertyStream()
+                                .map(Map.Entry::getKey)
+                                .toList());
+        assertThat(DOCUMENT.get("paths").get(Routes.SESSION).at("/get/security").toString())
+                .contains("{\"sessionCookie\":[],\"sessionHeader\":[]}");
+        assertThat(DOCUMENT.get("paths").get(Routes.SESSION_LINKS).at("/post/security"))
+                .hasToString("[{\"token\":[]}]");
+    }
+
+    @Test
     void aFieldThatAGetterAddsIsDescribed() {
         assertThat(schemaOf(AuditRecord.class).at("/properties/intact/type").asText())
                 .isEqualTo("boolean");
