@@ -14,11 +14,11 @@ import java.util.Map;
  * @param meanMs from a request's arrival at a node until it was done there
  * @param places the one that took most first; together they are all of the time
  * @param shared whether other volumes wrote on the same nodes: stages are measured for all volumes
- *     together, so what is said of them is the average of all writes there
+ *     together, so what is said of them is the average of all writes there. Always true for a
+ *     tenant, who may not learn of other volumes
  */
 public record TimeSpent(
         double perSecond, double meanMs, double p99Ms, List<Place> places, boolean shared) {
-    private static final String VOLUME = "mirach_volume_request_duration_seconds";
     public static final String STAGE = "mirach_stage_duration_seconds";
 
     /**
@@ -67,7 +67,7 @@ public record TimeSpent(
                 stages.values().stream()
                         .sorted(Comparator.comparingDouble(Place::share).reversed())
                         .toList(),
-                false);
+                true);
     }
 
     private record Seconds(String node, String dir, String stage, double seconds) {}
@@ -139,7 +139,9 @@ public record TimeSpent(
         return node.page()
                 .histograms()
                 .getOrDefault(
-                        new Series(VOLUME, Map.of("volume", volume, "operation", operation)),
+                        new Series(
+                                VolumeLoad.DURATION,
+                                Map.of("volume", volume, "operation", operation)),
                         Histogram.EMPTY);
     }
 

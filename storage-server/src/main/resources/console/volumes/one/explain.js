@@ -1,5 +1,6 @@
 import { v1 } from "../../api/http.js";
 import { usePoll } from "../../api/poll.js";
+import { may } from "../../api/session.js";
 import { iops, latency, percent } from "../../text/units.js";
 import { dotted, someOf, worded } from "../../text/words.js";
 import { div, h3, header, span } from "../../ui/elements.js";
@@ -39,7 +40,10 @@ export function ExplainCard({ name }) {
         : note("Nothing was read or written. Under load, this shows which stage takes the time."),
       writes.perSecond > 0 &&
         writes.shared &&
-        note("Other volumes write to the same disks. The stages are the average of all writes there."),
+        note("The stages are the average of all writes to the same disks, including those of any other volumes."),
+      writes.perSecond > 0 &&
+        may("OBSERVE") &&
+        note("“mirach explain” adds the stages of the gateway and the network."),
       missing.length > 0 && note(`Without the part of ${someOf(missing)}, which did not answer.`),
     ]),
   );

@@ -273,7 +273,7 @@ class WatchingIT {
         assertThat(writes.places().stream().mapToDouble(TimeSpent.Place::share).sum())
                 .isCloseTo(1, within(0.001));
         assertThat(body(blue, "volumes/blue-db/explain", 200))
-                .contains("apply")
+                .contains("apply", "\"shared\":true")
                 .doesNotContain("node-");
         assertThat(get(admin, "overview", OverviewView.class).cluster().orElseThrow().mayFail())
                 .isEqualTo(
