@@ -34,6 +34,12 @@ test("a curl call has the proxy's path, the condition and the body", () => {
   assert.deepEqual(JSON.parse(body), AWKWARD);
 });
 
+test("a curl call names a CA only if one is set", () => {
+  const line = curl({ method: "POST", path: "v1/x" }, "https://localhost/", true);
+  assert.deepEqual(argumentsOf("curl", `MIRACH_CA='my ca'; ${line}`).slice(0, 3), ["--cacert", "my ca", "-H"]);
+  assert.equal(argumentsOf("curl", `unset MIRACH_CA; ${line}`)[0], "-H");
+});
+
 test("sizes are shown as by the CLI", () => {
   assert.equal([0, 1023, 1024, 2047, 2 ** 30 - 1, 2 ** 50].map(size).join(), "0 B,1023 B,1 KiB,1.9 KiB,1023 MiB,1 PiB");
 });

@@ -36,7 +36,7 @@ export function mirach(command, operands, options = {}) {
  */
 export function curl(call, base, withToken) {
   const url = new URL(call.path, base);
-  const trust = url.protocol === "https:" ? ' --cacert "$MIRACH_CA"' : "";
+  const trust = url.protocol === "https:" ? ' ${MIRACH_CA:+--cacert "$MIRACH_CA"}' : "";
   const target = `-X ${call.method} ${shellWord(url.href)}`;
   return [
     ...(withToken
