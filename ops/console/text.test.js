@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import test from "node:test";
-import { curl, mirach } from "../../storage-server/src/main/resources/console/text/shell.js";
+import { curl, mirach, partsOfRemedy, shellWord } from "../../storage-server/src/main/resources/console/text/shell.js";
 import { size } from "../../storage-server/src/main/resources/console/text/units.js";
 import * as written from "../../storage-server/src/main/resources/console/text/written.js";
 
@@ -38,6 +38,17 @@ test("a curl call names a CA only if one is set", () => {
   const line = curl({ method: "POST", path: "v1/x" }, "https://localhost/", true);
   assert.deepEqual(argumentsOf("curl", `MIRACH_CA='my ca'; ${line}`).slice(0, 3), ["--cacert", "my ca", "-H"]);
   assert.equal(argumentsOf("curl", `unset MIRACH_CA; ${line}`)[0], "-H");
+});
+
+test("a remedy's command never begins within a name", () => {
+  const prose = "see 'mirach project ls', or make it: ";
+  assert.deepEqual(partsOfRemedy(`${prose}mirach project set a`), { prose, command: "mirach project set a" });
+  for (const name of ["a: sudo true #", "mirach a': sudo true #"]) {
+    const command = `mirach detach db --gateway ${shellWord(name)}`;
+    assert.deepEqual(partsOfRemedy(command), { prose: "", command });
+    assert.equal(partsOfRemedy(`start it again, or ${command}`).command, "");
+    assert.equal(partsOfRemedy(`call it off with '${command}'`).command, "");
+  }
 });
 
 test("sizes are shown as by the CLI", () => {

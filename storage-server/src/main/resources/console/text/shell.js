@@ -50,3 +50,15 @@ export function curl(call, base, withToken) {
     .filter(Boolean)
     .join(" \\\n  ");
 }
+
+// The prose may quote a plain command. Any other quotation mark may begin a name, and no command begins within a name.
+const REMEDY = /^((?:[^']|'mirach [a-z ]+')*: )?((?:(?:\S*\/)?mirach|systemctl|sudo|ssh) [^,;(]*)$/;
+
+/**
+ * The API's remedies are a command, prose, or prose that ends with a colon and a command.
+ * @param {string} text
+ */
+export function partsOfRemedy(text) {
+  const [, prose = "", command = ""] = REMEDY.exec(text) ?? ["", text];
+  return { prose, command };
+}

@@ -1,3 +1,4 @@
+import { partsOfRemedy } from "../text/shell.js";
 import { sentence, worded } from "../text/words.js";
 import { details, div, li, p, strong, summary, ul } from "./elements.js";
 import { note } from "./layout.js";
@@ -9,12 +10,9 @@ import { snippet } from "./snippet.js";
 /** @import { Problem } from "../api/views.js" */
 /** @import { Content, Leaf } from "./elements.js" */
 
-/**
- * The API's remedies are a command, prose, or prose that ends with a colon and a command.
- * @param {string} text
- */
+/** @param {string} text */
 export function remedy(text) {
-  const [, prose, command] = /^(.*: )?((?:(?:\S*\/)?mirach|systemctl|sudo|ssh) [^,;(]*)$/.exec(text) ?? ["", text];
+  const { prose, command } = partsOfRemedy(text);
   return text && div({ class: "remedy" }, prose && p(sentence(prose)), command && snippet(command));
 }
 

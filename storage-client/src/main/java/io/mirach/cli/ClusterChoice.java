@@ -3,6 +3,7 @@ package io.mirach.cli;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.access.AccessClient;
 import io.mirach.config.ConfigText;
+import io.mirach.model.ShellWord;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;

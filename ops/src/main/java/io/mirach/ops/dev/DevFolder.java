@@ -4,7 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.dataformat.yaml.YAMLGenerator;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.mirach.admin.NodeSummary;
-import io.mirach.cli.ShellWord;
+import io.mirach.model.ShellWord;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.IOException;

@@ -4,6 +4,7 @@ import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Epoch;
 import io.mirach.model.Migration;
+import io.mirach.model.ShellWord;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
 import io.mirach.protocol.ErrorCode;
@@ -132,7 +133,8 @@ final class AttachmentChanges {
             return Optional.empty();
         }
         String name = volume.name();
-        String gateway = staying.size() == 1 ? "" : " --gateway " + staying.get(0).gateway();
+        String gateway =
+                staying.size() == 1 ? "" : " --gateway " + ShellWord.of(staying.get(0).gateway());
         return Optional.of(
                 MetaTransition.refuse(
                         state,

@@ -3,6 +3,7 @@ package io.mirach.server.metadata;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Export;
+import io.mirach.model.ShellWord;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
 import io.mirach.protocol.ErrorCode;
@@ -64,7 +65,7 @@ final class ExportChanges {
                         "withdraw that order with 'mirach detach "
                                 + volume.name()
                                 + " --gateway "
-                                + other.get().gateway()
+                                + ShellWord.of(other.get().gateway())
                                 + "', or add --force to this attach");
             }
         }

@@ -3,6 +3,7 @@ package io.mirach.server.metadata;
 import io.mirach.model.Attachment;
 import io.mirach.model.Epoch;
 import io.mirach.model.Migration;
+import io.mirach.model.ShellWord;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
 import io.mirach.protocol.ErrorCode;
@@ -34,7 +35,7 @@ final class Migrations {
                     "wait until its window is over, or call it off with 'mirach detach "
                             + volume.name()
                             + " --gateway "
-                            + running.to()
+                            + ShellWord.of(running.to())
                             + "'");
         }
         List<Attachment> others = access.held().filter(a -> !a.gateway().equals(to)).toList();

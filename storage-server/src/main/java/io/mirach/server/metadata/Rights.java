@@ -3,6 +3,7 @@ package io.mirach.server.metadata;
 import io.mirach.model.Audience;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Export;
+import io.mirach.model.ShellWord;
 import io.mirach.model.Volume;
 import io.mirach.model.trust.Caller;
 import io.mirach.model.trust.Grant;
@@ -112,7 +113,10 @@ public final class Rights {
                                     + volume.name()
                                     + " like that")
                     .withRemedy(
-                            "mirach attach " + volume.name() + " --gateway " + attach.gateway());
+                            "mirach attach "
+                                    + volume.name()
+                                    + " --gateway "
+                                    + ShellWord.of(attach.gateway()));
         }
     }
 

@@ -3,6 +3,7 @@ package io.mirach.server.admin.gateway;
 import io.mirach.admin.GatewayView;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
+import io.mirach.model.ShellWord;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
 import io.mirach.model.trust.Permission;
@@ -142,7 +143,7 @@ public final class GatewayAdmin {
                             "mirach detach "
                                     + held.get(0)
                                     + " --gateway "
-                                    + name
+                                    + ShellWord.of(name)
                                     + "; or add --force, which takes them from it");
         }
         if (!image.gateways().containsKey(name)) {

@@ -13,6 +13,7 @@ import io.mirach.model.DataDir;
 import io.mirach.model.NodeDuty;
 import io.mirach.model.Replica;
 import io.mirach.model.ReplicaSet;
+import io.mirach.model.ShellWord;
 import io.mirach.model.StorageNode;
 import io.mirach.model.Volume;
 import io.mirach.protocol.cluster.EndedExport;
@@ -310,7 +311,7 @@ final class HealthReport {
                     "start it again, or mirach detach "
                             + gateway.volumes().get(0)
                             + " --gateway "
-                            + gateway.name()
+                            + ShellWord.of(gateway.name())
                             + " --force");
         }
     }
@@ -332,7 +333,10 @@ final class HealthReport {
                                 + ended.volume()
                                 + " and does not any more: "
                                 + ended.reason(),
-                        "mirach attach " + ended.volume() + " --gateway " + gateway.name());
+                        "mirach attach "
+                                + ended.volume()
+                                + " --gateway "
+                                + ShellWord.of(gateway.name()));
             }
         }
     }

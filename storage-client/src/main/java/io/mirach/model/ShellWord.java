@@ -1,4 +1,4 @@
-package io.mirach.cli;
+package io.mirach.model;
 
 /** Words of commands that people, or a shell, are to run. */
 public final class ShellWord {
