@@ -1,4 +1,5 @@
 // The API's answers, as far as the console reads them. /v1/openapi.json describes them in full.
+// ConsoleViewsTest compares the two.
 
 export type Health = "OK" | "WARN" | "ERROR";
 export type Permission =
@@ -15,7 +16,8 @@ export type Tags = Record<string, string>;
 
 export type Session = { role: string; name: string; projects: string[]; permissions: string[]; node: string };
 
-export type Measure = "readIops" | "writeIops" | "readBytesPerSecond" | "writeBytesPerSecond" | "p99Ms";
+export type Rate = "readIops" | "writeIops" | "readBytesPerSecond" | "writeBytesPerSecond";
+export type Measure = Rate | "p99Ms";
 export type Load = Record<Measure, number>;
 export type LoadHistory = Record<Measure, (number | null)[]> & { firstMs: number; stepMs: number };
 
@@ -80,7 +82,7 @@ export type FoundVolume = AnyVolume & {
   orderedAt: string[];
   load: Load | null;
 };
-export type FoundVolumes = { total: number; matching: number; volumes: FoundVolume[] };
+export type FoundVolumes = { total: number; matching: number; allocatedAgeMs: number | null; volumes: FoundVolume[] };
 export type Trashed = AnyVolume & { trashedAtMs: number; untilMs: number };
 export type Volume = AnyVolume & {
   state: string;
@@ -95,7 +97,7 @@ export type Volume = AnyVolume & {
   parent: { volume: string; snapshot: string | null; flattening: boolean } | null;
 };
 export type Labels = { project: string; tags: Tags };
-export type Limits = Omit<Load, "p99Ms"> & { burstMs: number };
+export type Limits = Record<Rate, number> & { burstMs: number };
 export type Schedule = { rules: { everyMs: number; keepMs: number }[] };
 export type NbdExport = { gateway: string; mode: "READ_WRITE" | "READ_ONLY" | "SHARED"; nbdUris: string[] };
 export type Attachment = NbdExport & {
