@@ -3,10 +3,10 @@ import { usePoll } from "../api/poll.js";
 import { may, ownProject } from "../api/session.js";
 import { actionButton } from "../forms/actions.js";
 import { parameter, queryOf, refine } from "../state/place.js";
-import { count, plural, size } from "../text/units.js";
+import { age, count, plural, size } from "../text/units.js";
 import { button, div, p } from "../ui/elements.js";
 import { choiceFilter, noMatch, textFilter } from "../ui/filters.js";
-import { empty } from "../ui/layout.js";
+import { empty, note } from "../ui/layout.js";
 import { loaded } from "../ui/problems.js";
 import { grid, PAGE_ROWS, pager, skipped } from "../ui/table.js";
 import { createVolume } from "./actions/shape.js";
@@ -37,7 +37,7 @@ export function VolumesPage({ top }) {
   if (found.view?.total === 0) {
     return [top(), noVolumes()];
   }
-  const { matching = 0, total = 0 } = found.view ?? {};
+  const { matching = 0, total = 0, allocatedAgeMs } = found.view ?? {};
   return [
     top(actionButton(createVolume, "primary")),
     div(
@@ -67,6 +67,7 @@ export function VolumesPage({ top }) {
           )
         : noMatch(),
     ),
+    parameter("sort") === "use" && allocatedAgeMs != null && note(`Use was counted up to ${age(allocatedAgeMs)} ago.`),
   ];
 }
 
