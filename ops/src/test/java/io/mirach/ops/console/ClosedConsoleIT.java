@@ -149,6 +149,23 @@ class ClosedConsoleIT extends ConsoleCases {
     }
 
     @Test
+    void noPageIsWiderThanAPhone() {
+        try (Tab tab = open()) {
+            tab.page.setViewportSize(400, 800);
+            tab.checkWidth();
+            for (String title : List.of("Nodes", "Projects", "Users", "Gateways", "Trash")) {
+                tab.visit("/" + title.toLowerCase(Locale.ROOT), title);
+                tab.checkWidth();
+            }
+            tab.visit("/volumes/marked", "marked");
+            tab.checkWidth();
+            tab.visit("/volumes?sort=use", "All volumes");
+            tab.shows("Use was counted");
+            tab.checkWidth();
+        }
+    }
+
+    @Test
     void rootOnANodeGetsALinkThatLogsNobodyIn() {
         assertThat(cluster.asRoot(2, "console")).endsWith("://" + cluster.address(2) + "/");
     }

@@ -80,6 +80,14 @@ final class Tab implements AutoCloseable {
         page.evaluate("document.dispatchEvent(new Event('visibilitychange'))");
     }
 
+    /** A page that scrolls sideways fails the closing. */
+    void checkWidth() {
+        Object excess = page.locator("html").evaluate("all => all.scrollWidth - all.clientWidth");
+        if (!excess.equals(0)) {
+            faults.add(page.url() + " is " + excess + " px too wide");
+        }
+    }
+
     /** What axe-core finds serious in the page as it stands fails the closing. */
     void checkAccessibility() {
         if (page.evaluate("typeof axe").equals("undefined")) {
