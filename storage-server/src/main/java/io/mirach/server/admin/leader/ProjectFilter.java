@@ -26,8 +26,7 @@ final class ProjectFilter {
     private static final int PROJECTS_KEPT = 32;
 
     // Shared by all requests, and guarded by itself. Only the volumes that changed since a
-    // project's
-    // last cut are looked at. The references are soft, since a cut holds an old map.
+    // project's last cut are looked at. The references are soft, since a cut holds an old map.
     private final Map<String, SoftReference<Cut>> recent;
     private final Optional<String> project;
     private Optional<Cut> last = Optional.empty();
