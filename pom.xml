@@ -42,6 +42,7 @@
     <javalin.version>7.2.3</javalin.version>
     <!-- The one that Javalin brings. -->
     <jetty.version>12.1.12</jetty.version>
+    <jna.version>5.17.0</jna.version>
     <pcollections.version>4.0.2</pcollections.version>
     <!-- The console's. ops/console/package.json has the same versions, for their types. -->
     <preact.version>10.28.0</preact.version>
@@ -172,6 +173,11 @@
         <groupId>info.picocli</groupId>
         <artifactId>picocli</artifactId>
         <version>${picocli.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>net.java.dev.jna</groupId>
+        <artifactId>jna</artifactId>
+        <version>${jna.version}</version>
       </dependency>
       <dependency>
         <groupId>org.pcollections</groupId>

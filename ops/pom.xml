@@ -221,6 +221,14 @@
                   </patternset>
                   <mapper type="flatten"/>
                 </unzip>
+                <unzip dest="${mirach.home}/lib/native">
+                  <fileset dir="${mirach.home}/lib" includes="jna-*.jar"/>
+                  <patternset>
+                    <include name="com/sun/jna/linux-x86-64/*.so"/>
+                    <include name="com/sun/jna/linux-aarch64/*.so"/>
+                  </patternset>
+                  <cutdirsmapper dirs="3"/>
+                </unzip>
               </target>
             </configuration>
           </execution>

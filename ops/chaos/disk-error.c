@@ -15,6 +15,8 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/aio_abi.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -28,7 +30,7 @@
 #define SECTOR 512
 #define HERE (-1)
 
-/* Straight to the kernel: this must not meet the functions below. */
+/* Straight to the kernel: this must not meet the wrappers of reads and writes. */
 static int order(char *text, size_t size) {
     const char *file = getenv("DISK_ERROR_ORDER");
     if (file == NULL) {
@@ -142,3 +144,28 @@ WRAP('w', ssize_t, writev, (int fd, const struct iovec *from, int n), (fd, from,
 WRAP('s', int, fsync, (int fd), (fd), HERE, 0)
 WRAP('s', int, fdatasync, (int fd), (fd), HERE, 0)
 WRAP('s', int, sync_file_range, (int fd, off64_t at, off64_t n, unsigned int how), (fd, at, n, how), at, n)
+
+/* Of a batch of reads, the kernel gets those before the first that is to fail. */
+long syscall(long number, ...) {
+    static long (*real)(long, ...);
+    if (real == NULL) {
+        real = (long (*)(long, ...))dlsym(RTLD_NEXT, "syscall");
+    }
+    long a[6];
+    va_list given;
+    va_start(given, number);
+    for (int i = 0; i < 6; i++) {
+        a[i] = va_arg(given, long);
+    }
+    va_end(given);
+    for (long i = 0; number == SYS_io_submit && i < a[1]; i++) {
+        const struct iocb *request = ((struct iocb **)a[2])[i];
+        if (fails((int)request->aio_fildes, 'r', request->aio_offset, request->aio_nbytes)) {
+            if (i == 0) {
+                return -1;
+            }
+            a[1] = i;
+        }
+    }
+    return real(number, a[0], a[1], a[2], a[3], a[4], a[5]);
+}

@@ -78,11 +78,11 @@ final class TrimJars {
     }
 
     private static boolean isKept(String entry, String architecture) {
-        if (entry.matches(".*\\.(dll|jnilib)")) {
+        if (entry.matches(".*\\.(dll|jnilib|a)")) {
             return false;
         }
         if (entry.endsWith(".so")) {
-            // RocksDB's lies in lib/native, from where it is loaded.
+            // RocksDB's and JNA's lie in lib/native, from where they are loaded.
             return entry.endsWith("_" + architecture + ".so");
         }
         if (entry.startsWith(BENCHMARKS)) {

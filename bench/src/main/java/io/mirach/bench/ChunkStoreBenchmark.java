@@ -1,6 +1,7 @@
 package io.mirach.bench;
 
 import io.mirach.model.Block;
+import io.mirach.server.store.StoreConfig;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.util.SplittableRandom;
@@ -73,10 +74,8 @@ public class ChunkStoreBenchmark {
         }
         known = new KnownBlocks(workingSetMiB << 20 >> Block.SHIFT);
         folder = new TemporaryFolder("store");
-        volume = new StoredVolume(folder.path(), known.blockCount());
-        for (int block = 0; block < known.blockCount(); block += KnownBlocks.MAX_RUN_BLOCKS) {
-            volume.applyEntry(known, new int[] {block}, KnownBlocks.MAX_RUN_BLOCKS);
-        }
+        volume = new StoredVolume(folder.path(), known.blockCount(), StoreConfig.defaults());
+        volume.fill(known);
         volume.checkpoint();
         requestBlocks = requestBytes >> Block.SHIFT;
         requestCount = known.blockCount() / requestBlocks;
@@ -108,15 +107,7 @@ public class ChunkStoreBenchmark {
         try (TemporaryFolder removed = folder;
                 KnownBlocks expected = known;
                 StoredVolume stored = volume) {
-            int run = KnownBlocks.MAX_RUN_BLOCKS;
-            for (int block = 0; block < expected.blockCount(); block += run) {
-                ByteBuf data = stored.read(block, run);
-                try {
-                    expected.check(block, run, data);
-                } finally {
-                    data.release();
-                }
-            }
+            stored.check(expected);
         }
     }
 }

@@ -14,9 +14,14 @@ import io.mirach.server.store.ChunkStore;
 import io.mirach.server.store.ChunkStores;
 import io.mirach.server.store.StoreConfig;
 import io.mirach.server.store.StoreMemory;
+import io.mirach.server.store.copy.ChangeJournal;
+import io.mirach.server.store.direct.ReadBatch;
 import io.mirach.server.store.format.ExtentRecord;
+import io.mirach.server.store.format.LoggedBlock;
 import io.mirach.server.store.format.WriteWindow;
+import io.mirach.server.store.read.BlockRun;
 import io.mirach.server.store.read.BlocksRead;
+import io.mirach.server.store.segment.CopiedSegment;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.nio.file.Path;
@@ -28,12 +33,14 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 
 /**
  * One volume's blocks in the store of one placement group, as a node keeps them: opened with a
  * node's settings, written one batch per log entry with the extent records, windows and position
  * that belong to it, and made durable by a thread beside after as many bytes as a node lets pass.
- * Writes are confined to one thread; reads are for any.
+ * In place of a log, each write appends its data to a segment, without a sync. Writes are confined
+ * to one thread; reads are for any.
  */
 final class StoredVolume implements AutoCloseable {
     private static final UUID GROUP = new UUID(1, 1);
@@ -41,6 +48,7 @@ final class StoredVolume implements AutoCloseable {
     private static final Epoch EPOCH = new Epoch(1);
     private static final LayerId HEAD = new LayerId(1);
     private static final int BLOCKS_PER_EXTENT = Volume.DEFAULT_EXTENT_BYTES / Block.BYTES;
+    private static final long SEGMENT_BYTES = 8 << 20;
     private static final long CLOSE_LIMIT_SECONDS = 60;
 
     private final StoreMemory memory;
@@ -58,11 +66,17 @@ final class StoredVolume implements AutoCloseable {
     private final long[] sequences = new long[Slot.COUNT];
     private final BitSet changedSlots = new BitSet();
     private long logIndex;
+    private CopiedSegment segment;
+    private long segmentBytes;
+    private long bytesSinceCheckpoint;
 
-    StoredVolume(Path dir, int blockCount) {
-        memory = new StoreMemory(StoreConfig.defaults());
+    StoredVolume(Path dir, int blockCount, StoreConfig config) {
+        memory = new StoreMemory(config);
         stores = ChunkStores.open(dir, memory);
+        stores.keepJournals(() -> ChangeJournal.MAX_BYTES);
         store = stores.chunkStore(GROUP);
+        store.opened(List.of());
+        segment = store.inPlace().newSegment();
         checkpointBytes = RaftHostConfig.defaults(GROUP, dir, "nowhere:1").checkpointBytes();
         extents = new ExtentRecord[(blockCount + BLOCKS_PER_EXTENT - 1) / BLOCKS_PER_EXTENT];
         for (int i = 0; i < extents.length; i++) {
@@ -92,10 +106,27 @@ final class StoredVolume implements AutoCloseable {
             putRecords(batch);
             batch.commit(new LogPosition(1, logIndex));
         }
-        if (store.bytesSinceCheckpoint() >= checkpointBytes
-                && checkpointing.compareAndSet(false, true)) {
+        if (segmentBytes >= SEGMENT_BYTES) {
+            nextSegment();
+        }
+        if (bytesSinceCheckpoint >= checkpointBytes && checkpointing.compareAndSet(false, true)) {
+            bytesSinceCheckpoint = 0;
             checkpoints.execute(this::checkpointBeside);
         }
+    }
+
+    /** Writes every block once, in order. */
+    void fill(KnownBlocks known) {
+        for (int block = 0; block < known.blockCount(); block += KnownBlocks.MAX_RUN_BLOCKS) {
+            applyEntry(known, new int[] {block}, KnownBlocks.MAX_RUN_BLOCKS);
+        }
+    }
+
+    private void nextSegment() {
+        segment.close();
+        segment = store.inPlace().newSegment();
+        bytesSinceCheckpoint += segmentBytes;
+        segmentBytes = 0;
     }
 
     private void putRun(
@@ -103,8 +134,12 @@ final class StoredVolume implements AutoCloseable {
         int extent = firstBlock / BLOCKS_PER_EXTENT;
         ByteBuf data = known.run(content, blockCount);
         try {
-            for (int i = 0; i < blockCount; i++) {
-                batch.putBlock(HEAD, firstBlock + i, known.crc(content + i), data, i * Block.BYTES);
+            segment.append(data);
+            batch.putLoggedRun(segment.number(), segmentBytes, HEAD, firstBlock, blockCount);
+            for (int i = 0; i < blockCount; i++, segmentBytes += Block.BYTES) {
+                LoggedBlock place =
+                        new LoggedBlock(known.crc(content + i), segment.number(), segmentBytes);
+                batch.putLoggedBlock(HEAD, firstBlock + i, place, false);
                 extents[extent].setPresent((firstBlock + i) % BLOCKS_PER_EXTENT, logIndex);
             }
         } finally {
@@ -157,6 +192,24 @@ final class StoredVolume implements AutoCloseable {
         return read.data();
     }
 
+    /** The same in two steps, so that several reads share a batch. */
+    Supplier<BlocksRead> begin(int firstBlock, int blockCount, ReadBatch batch) {
+        BlockRun run = new BlockRun(List.of(HEAD), BLOCKS_PER_EXTENT, firstBlock, blockCount);
+        return store.reader().begin(run, ByteBufAllocator.DEFAULT, batch);
+    }
+
+    /** Compares every byte. */
+    void check(KnownBlocks known) {
+        for (int block = 0; block < known.blockCount(); block += KnownBlocks.MAX_RUN_BLOCKS) {
+            ByteBuf data = read(block, KnownBlocks.MAX_RUN_BLOCKS);
+            try {
+                known.check(block, KnownBlocks.MAX_RUN_BLOCKS, data);
+            } finally {
+                data.release();
+            }
+        }
+    }
+
     @Override
     public void close() throws InterruptedException {
         checkpoints.shutdown();
@@ -165,6 +218,7 @@ final class StoredVolume implements AutoCloseable {
                 throw new IllegalStateException("a checkpoint does not end");
             }
         } finally {
+            segment.close();
             store.close();
             stores.close();
             memory.close();

@@ -1,5 +1,6 @@
 package io.mirach.raft;
 
+import com.sun.nio.file.ExtendedOpenOption;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -7,10 +8,20 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Changes of small files and of names that are on disk when the call returns. Blocks. */
 public final class DurableFiles {
+    /** The address, position and length of an uncached write are multiples of this. */
+    public static final int PAGE_BYTES = 4096;
+
+    private static final Logger LOG = LoggerFactory.getLogger(DurableFiles.class);
     private static final String DRAFT = ".draft";
+    // Nobody looks at what is read into it.
+    private static final ByteBuffer PROBE =
+            ByteBuffer.allocateDirect(2 * PAGE_BYTES).alignedSlice(PAGE_BYTES).limit(PAGE_BYTES);
 
     private DurableFiles() {}
 
@@ -56,6 +67,29 @@ public final class DurableFiles {
                 at += channel.write(content, at);
             }
             channel.force(true);
+        }
+    }
+
+    /** Opens a file for writes past the page cache; empty if its file system takes none. */
+    public static Optional<FileChannel> openUncached(Path file) throws IOException {
+        FileChannel direct = null;
+        try {
+            direct =
+                    FileChannel.open(
+                            file,
+                            StandardOpenOption.READ,
+                            StandardOpenOption.WRITE,
+                            ExtendedOpenOption.DIRECT);
+            // Fails where blocks are larger than a page. A write that failed would end the data
+            // dir.
+            direct.read(PROBE.duplicate(), 0);
+            return Optional.of(direct);
+        } catch (IOException | UnsupportedOperationException e) {
+            LOG.debug("{} is written through the page cache: {}", file, e.toString());
+            if (direct != null) {
+                direct.close();
+            }
+            return Optional.empty();
         }
     }
 

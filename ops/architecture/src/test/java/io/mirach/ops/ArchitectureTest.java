@@ -105,12 +105,20 @@ class ArchitectureTest {
                     .dependOnClassesThat(resideInAPackage("org.bouncycastle.."));
 
     @ArchTest
+    static final ArchRule jnaOnlyReads =
+            noClasses()
+                    .that(not(resideInAPackage("io.mirach.server.store.direct")))
+                    .should()
+                    .dependOnClassesThat(resideInAPackage("com.sun.jna.."));
+
+    @ArchTest
     static final ArchRule storeHasNoCycles =
             slices().matching("io.mirach.server.store.(*)..").should().beFreeOfCycles();
 
     @ArchTest static final ArchRule storeFailure = partKnowsOnly(STORE, "failure");
     @ArchTest static final ArchRule storeFormat = partKnowsOnly(STORE, "format", "failure");
-    @ArchTest static final ArchRule storeCache = partKnowsOnly(STORE, "cache");
+    @ArchTest static final ArchRule storeCache = partKnowsOnly(STORE, "cache", "format");
+    @ArchTest static final ArchRule storeDirect = partKnowsOnly(STORE, "direct");
     @ArchTest static final ArchRule storeSpace = partKnowsOnly(STORE, "space");
 
     @ArchTest
@@ -118,7 +126,8 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule storeSegment =
-            partKnowsOnly(STORE, "segment", "rocks", "format", "space", "failure");
+            partKnowsOnly(
+                    STORE, "segment", "direct", "cache", "rocks", "format", "space", "failure");
 
     @ArchTest
     static final ArchRule storeGarbage =
@@ -126,7 +135,8 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule storeRead =
-            partKnowsOnly(STORE, "read", "cache", "segment", "rocks", "format", "failure");
+            partKnowsOnly(
+                    STORE, "read", "cache", "direct", "segment", "rocks", "format", "failure");
 
     @ArchTest
     static final ArchRule storeCopy =

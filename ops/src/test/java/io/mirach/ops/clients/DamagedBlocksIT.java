@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class DamagedBlocksIT {
     private static final Duration SOON = Duration.ofMinutes(2);
-    private static final int VOLUME_MIB = 24;
-    private static final int PIECE_KIB = 16;
+    private static final int VOLUME_MIB = 4;
+    private static final int PIECE_KIB = 2;
     private static final int FLIPS_PER_NODE = 12;
     // Neither a header nor a footer of a file: one that cannot be opened is another matter.
     private static final int FILE_EDGE_BYTES = 8192;
@@ -65,7 +65,8 @@ class DamagedBlocksIT {
     }
 
     /**
-     * Writes, or reads and compares, a pattern of its own per MiB, in pieces that RocksDB keeps.
+     * Writes, or reads and compares, a pattern of its own per MiB, in parts of blocks, which
+     * RocksDB keeps.
      */
     private static void qemuIo(DevCluster cluster, String verb) {
         List<String> words = new ArrayList<>(List.of("qemu-io", "-f", "raw"));

@@ -135,12 +135,7 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
         stateMachine.opened(NamedSegment.of(logDirectory));
         run();
         listener.initializing(server, storage);
-        uncached =
-                Optional.of(
-                        UncachedWrites.allow(
-                                logDirectory,
-                                server.getDivision(groupId).getInfo()::isLeader,
-                                () -> applied.getIndex()));
+        uncached = Optional.of(UncachedWrites.allow(logDirectory, () -> applied.getIndex()));
     }
 
     private void run() {

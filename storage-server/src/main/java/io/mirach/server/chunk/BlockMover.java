@@ -81,7 +81,7 @@ final class BlockMover {
             if (upper.isZero(bit) && pair.bottom()) {
                 delete(pair.upper(), extent, upper, bit);
             } else if (!has(upper, bit) && lower.isPresent(bit)) {
-                copy(pair.lower(), pair.upper(), block);
+                copy(pair.lower(), pair.upper(), block, false);
                 upper.setPresent(bit, logIndex);
                 changed(pair.upper(), extent);
             } else if (!has(upper, bit) && !pair.bottom()) {
@@ -121,7 +121,7 @@ final class BlockMover {
         for (; bit < blocksPerExtent && left > 0; bit = next(upper, bit + 1)) {
             long block = extent * blocksPerExtent + bit;
             if (upper.isPresent(bit)) {
-                copy(pair.upper(), pair.lower(), block);
+                copy(pair.upper(), pair.lower(), block, has(lower, bit));
                 lower.setPresent(bit, logIndex);
                 changed(pair.lower(), extent);
             } else if (!pair.bottom()) {
@@ -214,7 +214,7 @@ final class BlockMover {
         int bit = fromBit;
         for (; bit < blocksPerExtent && left > 0; bit++) {
             if (sources[bit] != null) {
-                copy(sources[bit], own, extent * blocksPerExtent + bit);
+                copy(sources[bit], own, extent * blocksPerExtent + bit, false);
                 record.setPresent(bit, logIndex);
                 changed(own, extent);
             }
@@ -248,8 +248,8 @@ final class BlockMover {
         batch.changesSealed(extent);
     }
 
-    private void copy(LayerId from, LayerId to, long block) {
-        blocks.copy(from, to, block);
+    private void copy(LayerId from, LayerId to, long block, boolean isHeld) {
+        blocks.copy(from, to, block, isHeld);
         left -= COPY_COST;
     }
 

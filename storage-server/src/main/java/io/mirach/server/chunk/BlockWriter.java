@@ -7,6 +7,7 @@ import io.mirach.server.store.ChunkBatch;
 import io.mirach.server.store.ChunkStore;
 import io.mirach.server.store.copy.BlockCopy;
 import io.mirach.server.store.format.ExtentRecord;
+import io.mirach.server.store.format.LoggedBlock;
 import io.mirach.server.store.read.StoredBlock;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -18,8 +19,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.IntFunction;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Turns the checked writes of one entry at a time into changes of blocks and extent records. The
@@ -28,7 +27,6 @@ import org.slf4j.LoggerFactory;
  * the apply thread.
  */
 final class BlockWriter {
-    private static final Logger LOG = LoggerFactory.getLogger(BlockWriter.class);
     // From so many blocks on, one range deletion is cheaper than deleting each.
     private static final int RANGE_DELETE_MIN_BLOCKS = 64;
 
@@ -42,11 +40,6 @@ final class BlockWriter {
     private record Pending(ByteBuf data, int index, int crc, boolean damaged, DataPlace place) {
         Pending(ByteBuf data, int index, int crc, boolean damaged) {
             this(data, index, crc, damaged, DataPlace.NONE);
-        }
-
-        /** The same, to be stored by itself. */
-        Pending detached() {
-            return new Pending(data, index, crc, damaged);
         }
     }
 
@@ -127,8 +120,14 @@ final class BlockWriter {
     /**
      * Stores in one layer what another has of a block, as it is: what is damaged here stays marked
      * as damaged, so that it is found and repaired like any other. The caller sees to the records.
+     *
+     * @param isHeld whether {@code to} has a value or a marker of the block
      */
-    void copy(LayerId from, LayerId to, long block) {
+    void copy(LayerId from, LayerId to, long block, boolean isHeld) {
+        if (batch.share(from, to, block, isHeld)) {
+            pending.remove(new BlockAddress(to, block));
+            return;
+        }
         Pending value = pending.get(new BlockAddress(from, block));
         if (value == null) {
             ByteBuf data = patchable();
@@ -142,8 +141,7 @@ final class BlockWriter {
                 damageListener.damaged(groupId, to, block, how);
             }
         }
-        // What lies in the log is known by the layer and block that it was written to.
-        store(to, block, value.detached());
+        store(to, block, value);
     }
 
     private void store(LayerId layer, long block, Pending value) {
@@ -180,13 +178,15 @@ final class BlockWriter {
         int index = data.readerIndex();
         int left = data.readableBytes();
         long offsetBytes = write.offsetBytes();
-        DataPlace known = place.isKnown() ? logged(volume, write, place) : DataPlace.NONE;
+        if (place.isKnown()) {
+            putRun(volume, write, place);
+        }
         for (int crc : write.crcs()) {
             long block = Block.indexOf(offsetBytes);
             int inBlock = (int) (offsetBytes & (Block.BYTES - 1));
             int length = Math.min(Block.BYTES - inBlock, left);
             if (length == Block.BYTES) {
-                put(volume, block, new Pending(data, index, crc, false, known), write.keepZeroes());
+                put(volume, block, new Pending(data, index, crc, false, place), write.keepZeroes());
             } else {
                 requireIntact(data, index, length, crc);
                 ByteBuf patched = patchable();
@@ -203,28 +203,20 @@ final class BlockWriter {
         }
     }
 
-    /** Has the store refer to the whole blocks of a write, if they do lie there. */
-    private DataPlace logged(VolumeState volume, ChunkCommand.Write write, DataPlace place) {
+    /** Notes where the whole blocks of a write lie. */
+    private void putRun(VolumeState volume, ChunkCommand.Write write, DataPlace place) {
         long offsetBytes = write.offsetBytes();
         long firstWhole = Block.indexOf(offsetBytes + Block.BYTES - 1);
         long endWhole = Block.indexOf(offsetBytes + write.data().readableBytes());
         int index = write.data().readerIndex() + (int) ((firstWhole << Block.SHIFT) - offsetBytes);
-        int crc = write.crcs()[(int) (firstWhole - Block.indexOf(offsetBytes))];
-        // All replicas compute it alike, so a mistake would cost every copy. It takes a look.
-        if (!place.confirmed() && !store.isLogged(place.segment(), place.offsetOf(index), crc)) {
-            LOG.error(
-                    "Entry {} of group {} does not lie in the log where it should, and is stored anew",
-                    logIndex,
-                    groupId);
-            return DataPlace.NONE;
+        if (firstWhole < endWhole) {
+            batch.putLoggedRun(
+                    place.segment(),
+                    place.offsetOf(index),
+                    volume.volume().head(),
+                    firstWhole,
+                    (int) (endWhole - firstWhole));
         }
-        batch.putLoggedRun(
-                place.segment(),
-                place.offsetOf(index),
-                volume.volume().head(),
-                firstWhole,
-                (int) (endWhole - firstWhole));
-        return place;
     }
 
     /** Zeroes a checked range: whole blocks become holes, edges are patched. */
@@ -310,19 +302,16 @@ final class BlockWriter {
         int bit = (int) (block % blocksPerExtent);
         ExtentRecord record = extents.get(head, extent, blocksPerExtent);
         if (value.place().isKnown()) {
-            batch.putLoggedBlock(
-                    head,
-                    block,
-                    value.crc(),
-                    value.place().segment(),
-                    value.place().offsetOf(value.index()),
-                    record.isPresent(bit) || record.isZero(bit));
+            LoggedBlock place =
+                    new LoggedBlock(
+                            value.crc(),
+                            value.place().segment(),
+                            value.place().offsetOf(value.index()));
+            batch.putLoggedBlock(head, block, place, record.isPresent(bit) || record.isZero(bit));
+            batch.refreshCached(head, block, place, value.data(), value.index());
             pending.put(new BlockAddress(head, block), value);
-        } else if (value.damaged()) {
-            store(head, block, value);
         } else {
-            batch.putHeadBlock(head, block, value.crc(), value.data(), value.index());
-            pending.put(new BlockAddress(head, block), value);
+            store(head, block, value);
         }
         record.setPresent(bit, logIndex);
         extents.changedHead(head, extent);

@@ -49,12 +49,14 @@ import org.slf4j.LoggerFactory;
  * orders go through the group's log; reads are answered from the store once the log says that this
  * replica may.
  *
- * <p>Threading: any thread; never blocks, but for small reads while they come from memory. Other
- * reads run on the reader threads, writes are answered on the apply thread. Every future fails with
- * {@link MirachException}, by itself or as the cause of a CompletionException.
+ * <p>Threading: any thread; never blocks, but for the small reads of a lone reader from a quick
+ * disk. Other reads run on the reader threads, writes are answered on the apply thread. Every
+ * future fails with {@link MirachException}, by itself or as the cause of a CompletionException.
  */
 public final class ChunkService implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ChunkService.class);
+    // To copy and verify more would hold up the other requests of an event loop.
+    private static final int MEMORY_READ_BLOCKS = 32;
 
     private final ChunkServiceConfig config;
     private final PeerRoom peerRoom;
@@ -381,25 +383,28 @@ public final class ChunkService implements AutoCloseable {
      * @param here whether this thread may do a little work
      */
     private <R> CompletableFuture<R> start(ServedGroup group, TargetRead<R> work, boolean here) {
-        Supplier<R> whole = () -> guarded(group, work::untilSteady);
-        ReaderThreads readers = group.dir().readers();
-        // A second dir may have been added since the start.
-        if (here && work.blockCount() <= config.smallReadBlocks() && dirs.size() == 1) {
-            return readers.submitSmall(work.blockCount(), whole);
+        ChunkStateMachine machine = group.machine();
+        if (here && work.blockCount() <= MEMORY_READ_BLOCKS) {
+            Optional<R> found = guarded(group, () -> work.fromMemory(machine));
+            if (found.isPresent()) {
+                return CompletableFuture.completedFuture(found.get());
+            }
         }
-        Optional<R> found =
-                here && work.blockCount() <= ReaderThreads.FEW_BLOCKS
-                        ? guarded(group, work::fromMemory)
-                        : Optional.empty();
-        return found.isPresent()
-                ? CompletableFuture.completedFuture(found.get())
-                : readers.submit(whole);
+        ReaderThreads.Read<R> read =
+                batch -> {
+                    Supplier<Optional<R>> rest = guarded(group, () -> work.begin(machine, batch));
+                    Supplier<R> again = () -> work.untilSteady(machine);
+                    return () -> guarded(group, () -> rest.get().orElseGet(again));
+                };
+        // A second dir may have been added since the start.
+        boolean mayStay = here && work.blockCount() <= config.smallReadBlocks() && dirs.size() == 1;
+        return group.dir().readers().submit(work.blockCount(), mayStay, read);
     }
 
-    private <R> R guarded(ServedGroup group, Function<ChunkStateMachine, R> work) {
+    private <R> R guarded(ServedGroup group, Supplier<R> work) {
         ChunkStore store = group.machine().store();
         try {
-            return work.apply(group.machine());
+            return work.get();
         } catch (DamagedBlockException e) {
             group.machine()
                     .damageListener()

@@ -1,26 +1,26 @@
 package io.mirach.server.chunk;
 
+import io.mirach.model.Block;
 import io.mirach.raft.EntryPlace;
 import io.mirach.server.store.ChunkStore;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Where the data of a write lies in the Raft log.
  *
  * @param segment that the store keeps
  * @param offset there of what is at {@code index} of the data's buffer
- * @param confirmed whether the log remembers that it wrote the data there
  */
-record DataPlace(long segment, long offset, int index, boolean confirmed) {
+record DataPlace(long segment, long offset, int index) {
     /** The data is to be stored. */
-    static final DataPlace NONE = new DataPlace(-1, -1, -1, false);
+    static final DataPlace NONE = new DataPlace(-1, -1, -1);
 
-    // What is smaller is cheaper to store once more than to look after: it is overwritten soon, in
-    // pieces, and holds on to a whole segment until then.
-    private static final int MIN_BYTES = 32 << 10;
+    private static final Logger LOG = LoggerFactory.getLogger(DataPlace.class);
 
     boolean isKnown() {
         return segment >= 0;
@@ -36,6 +36,8 @@ record DataPlace(long segment, long offset, int index, boolean confirmed) {
         private final ChunkStore store;
         private final Supplier<Optional<EntryPlace>> entry;
         private final List<ByteBuf> commands;
+        private boolean looked;
+        private Optional<EntryPlace> checked = Optional.empty();
 
         Finder(ChunkStore store, Supplier<Optional<EntryPlace>> entry, List<ByteBuf> commands) {
             this.store = store;
@@ -45,26 +47,44 @@ record DataPlace(long segment, long offset, int index, boolean confirmed) {
 
         /** Where a command's data lies, with which it ends; NONE if it is to be stored. */
         DataPlace of(int command, ByteBuf data) {
-            int bytes = data.readableBytes();
-            if (bytes < MIN_BYTES) {
+            if (data.readableBytes() < Block.BYTES) {
                 return NONE;
             }
-            return entry.get()
-                    .filter(place -> store.keep(place.segment()))
-                    .map(place -> in(place, command, data))
-                    .orElse(NONE);
+            if (!looked) {
+                looked = true;
+                checked =
+                        entry.get()
+                                .filter(place -> store.keep(place.segment()))
+                                .filter(this::isRight);
+            }
+            if (checked.isEmpty()) {
+                return NONE;
+            }
+            EntryPlace place = checked.get();
+            long end = place.offsetBytes(command) + commands.get(command).readableBytes();
+            return new DataPlace(
+                    place.segment().number(), end - data.readableBytes(), data.readerIndex());
         }
 
-        private DataPlace in(EntryPlace place, int command, ByteBuf data) {
-            long offset =
-                    place.offsetBytes(command)
-                            + commands.get(command).readableBytes()
-                            - data.readableBytes();
-            return new DataPlace(
-                    place.segment().number(),
-                    offset,
-                    data.readerIndex(),
-                    place.segment().isKnownToHave(offset, data.nioBuffer()));
+        /**
+         * All replicas compute the place alike, so a mistake would cost every copy. It would shift
+         * all commands behind it, so the last write tells.
+         */
+        private boolean isRight(EntryPlace place) {
+            int last = commands.size() - 1;
+            while (commands.get(last).readableBytes() < Block.BYTES) {
+                last--;
+            }
+            ByteBuf command = commands.get(last);
+            long offset = place.offsetBytes(last);
+            if (place.segment().isKnownToHave(offset, command.nioBuffer())
+                    || store.isLogged(place.segment().number(), offset, command)) {
+                return true;
+            }
+            LOG.error(
+                    "An entry does not lie in {} where it should, and is stored anew",
+                    place.segment());
+            return false;
         }
     }
 }

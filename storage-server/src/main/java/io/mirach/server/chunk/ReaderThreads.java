@@ -2,13 +2,12 @@ package io.mirach.server.chunk;
 
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
-import java.lang.management.ManagementFactory;
-import java.lang.management.ThreadMXBean;
+import io.mirach.server.store.direct.ReadBatch;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -17,51 +16,98 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * The threads that read from one data dir, behind a bounded queue. While small reads come from
- * memory, the thread that asks does them: a hand-over costs more. Thread-safe.
+ * The threads that read from one data dir, behind a bounded queue. The reads that come while a
+ * thread wakes up go to the disk together. A reader who waits for each answer is served by the
+ * thread that asks, as long as the disk is quicker than two hand-overs are worth. Thread-safe.
  */
 final class ReaderThreads implements AutoCloseable {
-    /** A task that can be told that it will not run. */
-    private static final class Task<R> implements Runnable {
-        private final Supplier<R> work;
-        private final CompletableFuture<R> result = new CompletableFuture<>();
-
-        Task(Supplier<R> work) {
-            this.work = work;
-        }
-
-        @Override
-        public void run() {
-            try {
-                result.complete(work.get());
-            } catch (Throwable e) {
-                result.completeExceptionally(e);
-            }
-        }
-
-        void refuse(ErrorCode code, String detail) {
-            result.completeExceptionally(new MirachException(code, detail));
-        }
+    /** Work in two steps. */
+    interface Read<R> {
+        /** Adds to the batch what it needs; the rest is called once, after the batch has run. */
+        Supplier<R> begin(ReadBatch batch);
     }
 
     private static final String STOPPING = "this node is stopping";
-    private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
-    static final int FEW_BLOCKS = 4;
-    // What a read of more blocks may compute; the rest counts as a wait. Scattered blocks take far
-    // longer, and are better read on several processors.
-    private static final long MAX_BUSY_NANOS = TimeUnit.MICROSECONDS.toNanos(60);
+    // Half or twice as many are no faster.
+    private static final int BATCH_READS = 8;
+    private static final int BATCH_BLOCKS = 64;
+    // The look-ups of a batch are serial. If they wait for the disk, more threads do them.
+    private static final long LOOK_UPS_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
+    // A read that comes sooner after an answer was waiting in a socket: its sender is not alone.
+    private static final long ROUND_TRIP_NANOS = TimeUnit.MICROSECONDS.toNanos(15);
+    private static final long QUICK_NANOS = TimeUnit.MICROSECONDS.toNanos(250);
+    private static final int SAMPLES = 16;
     private static final long IDLE_SECONDS = 60;
     private static final long STUCK_SECONDS = 3;
     // Fetches may take this part of the queue.
     private static final int OFFERED_PART = 8;
+
+    private record Task<R>(Read<R> work, CompletableFuture<R> result) {
+        /** Returns the second step, which returns the answer to give. None of the three throws. */
+        Supplier<Runnable> begin(ReadBatch batch) {
+            try {
+                Supplier<R> rest = work.begin(batch);
+                return () -> finish(rest);
+            } catch (Throwable e) {
+                return () -> () -> result.completeExceptionally(e);
+            }
+        }
+
+        private Runnable finish(Supplier<R> rest) {
+            try {
+                R found = rest.get();
+                return () -> result.complete(found);
+            } catch (Throwable e) {
+                return () -> result.completeExceptionally(e);
+            }
+        }
+    }
+
+    /** Takes further reads until it is closed. */
+    private final class Batch implements Runnable {
+        private final List<Task<?>> tasks = new ArrayList<>();
+        private long blocks;
+
+        @Override
+        public void run() {
+            close(this);
+            long start = nanoTime.getAsLong();
+            ReadBatch pieces = new ReadBatch();
+            List<Supplier<Runnable>> rests = new ArrayList<>(tasks.size());
+            tasks.forEach(task -> rests.add(task.begin(pieces)));
+            lookedUp((nanoTime.getAsLong() - start) / tasks.size());
+            try {
+                pieces.run();
+            } finally {
+                // The second steps may wait for the disk, too.
+                List<Runnable> answers = rests.stream().map(Supplier::get).toList();
+                ended(start);
+                answers.forEach(Runnable::run);
+            }
+        }
+
+        void refuse(ErrorCode code, String detail) {
+            close(this);
+            ended(nanoTime.getAsLong());
+            for (Task<?> task : tasks) {
+                task.result.completeExceptionally(new MirachException(code, detail));
+            }
+        }
+    }
 
     private final int maxQueued;
     private final Executor later;
     private final AtomicBoolean watching = new AtomicBoolean();
     private final ThreadPoolExecutor executor;
     private final LongSupplier nanoTime;
-    private final ReadPace fewBlocks = new ReadPace();
-    private final ReadPace moreBlocks = new ReadPace();
+    // All below under this.
+    private Batch open;
+    private int queuedReads;
+    private int batchesUnderWay;
+    private long endedNanos;
+    private long usualNanos;
+    private long usualLookUpNanos;
+    private boolean wasAlone;
 
     ReaderThreads(int threads, int maxQueued, LongSupplier nanoTime) {
         this(
@@ -78,6 +124,7 @@ final class ReaderThreads implements AutoCloseable {
         this.maxQueued = maxQueued;
         this.later = later;
         this.nanoTime = nanoTime;
+        this.endedNanos = nanoTime.getAsLong();
         AtomicInteger number = new AtomicInteger();
         this.executor =
                 new ThreadPoolExecutor(
@@ -85,43 +132,91 @@ final class ReaderThreads implements AutoCloseable {
                         threads,
                         IDLE_SECONDS,
                         TimeUnit.SECONDS,
-                        new ArrayBlockingQueue<>(maxQueued),
+                        new LinkedBlockingQueue<>(), // Bounded by queuedReads.
                         task -> {
                             Thread thread =
                                     new Thread(task, "chunk-reader-" + number.incrementAndGet());
                             thread.setDaemon(true);
                             return thread;
                         },
-                        (refused, full) -> {
-                            if (full.isShutdown()) {
-                                ((Task<?>) refused).refuse(ErrorCode.SHUTTING_DOWN, STOPPING);
-                            } else {
-                                ((Task<?>) refused)
-                                        .refuse(
-                                                ErrorCode.BACK_PRESSURED,
-                                                maxQueued + " reads wait already");
-                            }
-                        });
+                        (batch, ended) ->
+                                ((Batch) batch).refuse(ErrorCode.SHUTTING_DOWN, STOPPING));
         executor.allowCoreThreadTimeOut(true);
     }
 
-    /** Runs {@code work} on a reader thread; fails with BACK_PRESSURED if too many wait. */
+    /** Runs {@code work} on a thread of its own; fails with BACK_PRESSURED if too many wait. */
     <R> CompletableFuture<R> submit(Supplier<R> work) {
-        Task<R> task = new Task<>(work);
-        executor.execute(task);
-        watch();
+        return submit(Integer.MAX_VALUE, false, batch -> work);
+    }
+
+    /**
+     * The same for a read, which may share its thread with others.
+     *
+     * @param mayStay whether this thread may wait for the disk
+     */
+    <R> CompletableFuture<R> submit(int blockCount, boolean mayStay, Read<R> work) {
+        Task<R> task = new Task<>(work, new CompletableFuture<>());
+        Batch begun = null;
+        boolean stays;
+        synchronized (this) {
+            if (queuedReads >= maxQueued) {
+                return CompletableFuture.failedFuture(
+                        new MirachException(
+                                ErrorCode.BACK_PRESSURED, maxQueued + " reads wait already"));
+            }
+            stays = comesAloneAgain() && mayStay && usualNanos < QUICK_NANOS;
+            if (open == null
+                    || open.tasks.size() >= BATCH_READS
+                    || open.tasks.size() * usualLookUpNanos > LOOK_UPS_NANOS
+                    || open.blocks + blockCount > BATCH_BLOCKS) {
+                open = begun = new Batch();
+                batchesUnderWay++;
+            }
+            open.tasks.add(task);
+            open.blocks += blockCount;
+            queuedReads++;
+        }
+        if (stays) {
+            begun.run();
+        } else if (begun != null) {
+            executor.execute(begun);
+            watch();
+        }
         return task.result;
     }
 
+    private boolean comesAloneAgain() {
+        boolean before = wasAlone;
+        wasAlone = batchesUnderWay == 0 && nanoTime.getAsLong() - endedNanos >= ROUND_TRIP_NANOS;
+        return before && wasAlone;
+    }
+
+    private synchronized void close(Batch batch) {
+        queuedReads -= batch.tasks.size();
+        if (open == batch) {
+            open = null;
+        }
+    }
+
+    private synchronized void lookedUp(long nanosEach) {
+        usualLookUpNanos += (nanosEach - usualLookUpNanos) / SAMPLES;
+    }
+
+    private synchronized void ended(long startNanos) {
+        batchesUnderWay--;
+        endedNanos = nanoTime.getAsLong();
+        usualNanos += (endedNanos - startNanos - usualNanos) / SAMPLES;
+    }
+
     /** Runs work that nobody waits for, unless it would crowd out reads. */
+    @SuppressWarnings("FutureReturnValueIgnored") // Its failure does not count either.
     void offer(Runnable work) {
         if (executor.getQueue().size() <= maxQueued / OFFERED_PART) {
-            executor.execute(
-                    new Task<>(
-                            () -> {
-                                work.run();
-                                return true;
-                            }));
+            submit(
+                    () -> {
+                        work.run();
+                        return true;
+                    });
         }
     }
 
@@ -145,32 +240,7 @@ final class ReaderThreads implements AutoCloseable {
     private void refuseWaiting(ErrorCode code, String detail) {
         List<Runnable> waiting = new ArrayList<>();
         executor.getQueue().drainTo(waiting);
-        waiting.forEach(task -> ((Task<?>) task).refuse(code, detail));
-    }
-
-    /**
-     * Runs {@code work}, which is little, on this thread, or like {@link #submit} if disks are
-     * slow.
-     */
-    <R> CompletableFuture<R> submitSmall(int blockCount, Supplier<R> work) {
-        boolean few = blockCount <= FEW_BLOCKS;
-        ReadPace pace = few ? fewBlocks : moreBlocks;
-        if (!pace.isQuick(nanoTime.getAsLong())) {
-            return submit(work);
-        }
-        boolean inDoubt = few && pace.isInDoubt();
-        // Outside of what is timed: asked for CPU time, Linux often gives another thread its turn.
-        long busyBefore = inDoubt ? THREADS.getCurrentThreadCpuTime() : 0;
-        long start = nanoTime.getAsLong();
-        try {
-            return CompletableFuture.completedFuture(work.get());
-        } catch (RuntimeException e) {
-            return CompletableFuture.failedFuture(e);
-        } finally {
-            long end = nanoTime.getAsLong();
-            long busy = inDoubt ? THREADS.getCurrentThreadCpuTime() - busyBefore : 0;
-            pace.took(end - start, few ? busy : MAX_BUSY_NANOS, end);
-        }
+        waiting.forEach(batch -> ((Batch) batch).refuse(code, detail));
     }
 
     /** Ends the threads once they are done with what they do; what waits fails. */

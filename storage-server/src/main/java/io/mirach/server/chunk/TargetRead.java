@@ -2,7 +2,9 @@ package io.mirach.server.chunk;
 
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.server.store.direct.ReadBatch;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /** What one request reads from a group's store, once the log allows it. */
 interface TargetRead<R> {
@@ -13,6 +15,11 @@ interface TargetRead<R> {
 
     /** Empty if what was to be read changed meanwhile, so that it has to be read again. */
     Optional<R> run(ChunkStateMachine machine);
+
+    /** As {@link #run}, in the two steps of a {@link ReaderThreads.Read}. */
+    default Supplier<Optional<R>> begin(ChunkStateMachine machine, ReadBatch batch) {
+        return () -> run(machine);
+    }
 
     /** Each time the tables are newer, and their layers change rarely. */
     default R untilSteady(ChunkStateMachine machine) {

@@ -1,12 +1,12 @@
 package io.mirach.server.store;
 
-import io.mirach.model.Block;
 import io.mirach.model.Epoch;
 import io.mirach.model.LayerId;
 import io.mirach.model.Slot;
 import io.mirach.model.VolumeId;
 import io.mirach.raft.LogPosition;
 import io.mirach.server.store.cache.CachedBlocks;
+import io.mirach.server.store.cache.RecordVersion;
 import io.mirach.server.store.copy.BlockCopy;
 import io.mirach.server.store.copy.ChangeJournal;
 import io.mirach.server.store.failure.StoreException;
@@ -21,14 +21,13 @@ import io.mirach.server.store.format.SnapshotRecord;
 import io.mirach.server.store.format.VolumeRecord;
 import io.mirach.server.store.format.WriteWindow;
 import io.mirach.server.store.read.CachedExtents;
-import io.mirach.server.store.read.RecentWrites.Put;
 import io.mirach.server.store.rocks.GroupPosition;
 import io.mirach.server.store.segment.LoggedStripes;
+import io.mirach.server.store.segment.PlacedBlock;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -41,10 +40,6 @@ import org.rocksdb.WriteBatch;
  * The changes of one log entry, applied as a whole by {@link #commit}. Later changes of a key win.
  * Without a commit, nothing happens. Confined to one thread from {@link ChunkStore#begin} to {@link
  * #close}; the store stays open between them. Data that is passed in is borrowed and copied.
- *
- * <p>An entry that has only blocks of heads, extent records and windows goes to {@link
- * DeferredWrites}. Any other change makes it <i>direct</i>: it goes to RocksDB, behind all that was
- * deferred.
  */
 public final class ChunkBatch implements AutoCloseable {
 
@@ -57,11 +52,8 @@ public final class ChunkBatch implements AutoCloseable {
     private final LoggedStripes stripes;
     private final CachedBlocks cached;
     private final CachedExtents extents;
-    private final DeferredWrites deferred;
+    private final RecordVersion version;
     private final ChangeJournal journal;
-    // Empty once the entry is direct.
-    private final List<Put> deferrable = new ArrayList<>();
-    private boolean direct;
     private boolean reclaims;
     private long deletedBlocks;
     private long mergedAway;
@@ -74,7 +66,7 @@ public final class ChunkBatch implements AutoCloseable {
             LoggedStripes stripes,
             CachedBlocks cached,
             CachedExtents extents,
-            DeferredWrites deferred,
+            RecordVersion version,
             ChangeJournal journal,
             ColumnFamilyHandle handle) {
         this.store = store;
@@ -82,26 +74,13 @@ public final class ChunkBatch implements AutoCloseable {
         this.stripes = stripes;
         this.cached = cached;
         this.extents = extents;
-        this.deferred = deferred;
+        this.version = version;
         this.journal = journal;
     }
 
     /** Stores a block: 4096 bytes of {@code data} from {@code index}. */
     public void putBlock(LayerId layer, long block, int crc, ByteBuf data, int index) {
         putBlock(BlockValue.BLOCK, layer, block, crc, data, index);
-    }
-
-    /** The same in a volume's head, which is the first layer of every chain that has it. */
-    public void putHeadBlock(LayerId head, long block, int crc, ByteBuf data, int index) {
-        if (direct) {
-            putBlock(head, block, crc, data, index);
-            return;
-        }
-        byte[] whole = new byte[BlockValue.BYTES];
-        ByteBuffer.wrap(whole).put(BlockValue.BLOCK).putInt(crc);
-        data.getBytes(index, whole, BlockValue.HEADER_BYTES, Block.BYTES);
-        deferrable.add(new Put(ChunkKeys.block(head.value(), block), whole));
-        journal.note(head.value(), block);
     }
 
     /** Stores what a damaged block became by a patch, marked so that it is never served. */
@@ -130,24 +109,47 @@ public final class ChunkBatch implements AutoCloseable {
      *
      * @param isHeld whether the layer holds a value or a marker of the block already
      */
-    public void putLoggedBlock(
-            LayerId layer, long block, int crc, long segment, long offset, boolean isHeld) {
-        if (isHeld && !stripes().isLogged(layer.value(), block)) {
+    public void putLoggedBlock(LayerId layer, long block, LoggedBlock place, boolean isHeld) {
+        if (replace(layer, block, place) == null && isHeld) {
             change(() -> batch.delete(handle, ChunkKeys.block(key, layer.value(), block)));
         }
-        replace(layer, block, new LoggedBlock(crc, segment, offset));
     }
 
     /**
-     * Stores a block by itself that lies in the log, unless it is another one by now.
+     * Lets a block of one layer lie where that of another does, so that nothing is copied.
      *
-     * @param whole its value
+     * @param isHeld see {@link #putLoggedBlock}
+     * @return false if it has no place, or the data dir is below level 4
      */
-    void moveFromLog(LayerId layer, long block, LoggedBlock place, byte[] whole) {
-        if (place.equals(stripes().place(layer.value(), block))) {
-            value.clear().put(whole).flip();
-            putValue(layer, block);
+    public boolean share(LayerId from, LayerId to, long block, boolean isHeld) {
+        LoggedBlock place = store.isAtLevel4() ? stripes.place(from.value(), block) : null;
+        if (place != null) {
+            putLoggedBlock(to, block, place, isHeld);
+            stripes.shares(to.value(), block, place.segment());
         }
+        return place != null;
+    }
+
+    /** See {@link CachedBlocks#written}. */
+    public void refreshCached(
+            LayerId layer, long block, LoggedBlock place, ByteBuf data, int index) {
+        cached.written(layer.value(), block, place, data, index);
+    }
+
+    /** See {@link CachedBlocks#clear}. */
+    void clearCached() {
+        cached.clear();
+    }
+
+    /** Whether a block has not changed since its place was looked up. */
+    boolean isStillThere(PlacedBlock block) {
+        return block.place().equals(stripes.place(block.layer().value(), block.block()));
+    }
+
+    /** Such a block lies in another segment from now on, in a run that is put too. */
+    void move(PlacedBlock block, LoggedBlock to) {
+        stripes.setPlace(block.layer().value(), block.block(), to);
+        cached.moved(block.layer().value(), block.block(), block.place(), to);
     }
 
     /** Remembers which blocks lie in the log from an offset of a segment on. */
@@ -190,14 +192,11 @@ public final class ChunkBatch implements AutoCloseable {
 
     public void putExtent(LayerId layer, long extent, ExtentRecord extentRecord) {
         putRecord(ChunkKeys.extent(layer.value(), extent), extentRecord::encode);
-        if (direct) { // Otherwise RocksDB gets it by DeferredWrites.
-            extents.changing(layer.value(), extent);
-        }
+        extents.changing(layer.value(), extent);
     }
 
     /** The same, of a layer that may be sealed: where its blocks are is remembered by readers. */
     public void changesSealed(long extent) {
-        makeDirect();
         changedExtents.add(extent);
     }
 
@@ -240,15 +239,15 @@ public final class ChunkBatch implements AutoCloseable {
     }
 
     public void putVolume(VolumeRecord volume) {
-        putTable(ChunkKeys.volume(volume.volume()), volume::encode);
+        putRecord(ChunkKeys.volume(volume.volume()), volume::encode);
     }
 
     public void putLayer(LayerRecord layer) {
-        putTable(ChunkKeys.layer(layer.layer()), layer::encode);
+        putRecord(ChunkKeys.layer(layer.layer()), layer::encode);
     }
 
     public void putSnapshot(SnapshotRecord snapshot) {
-        putTable(ChunkKeys.snapshot(snapshot.volume(), snapshot.snapshotId()), snapshot::encode);
+        putRecord(ChunkKeys.snapshot(snapshot.volume(), snapshot.snapshotId()), snapshot::encode);
     }
 
     public void deleteSnapshot(VolumeId volume, long snapshotId) {
@@ -256,7 +255,7 @@ public final class ChunkBatch implements AutoCloseable {
     }
 
     public void putAdmission(AdmissionRecord admission) {
-        putTable(ChunkKeys.admission(admission.volume()), admission::encode);
+        putRecord(ChunkKeys.admission(admission.volume()), admission::encode);
     }
 
     /** Deletes a volume's records, except for its layers and extents. */
@@ -293,8 +292,7 @@ public final class ChunkBatch implements AutoCloseable {
 
     private void deleteContent(LayerId layer) {
         long id = layer.value();
-        stripes().forget(id);
-        cached.deleting(id);
+        stripes.forget(id);
         extents.deleting(id);
         deleteValues(layer, 0, -1L);
         deleteRange(ChunkKeys.loggedStripe(id, 0), ChunkKeys.loggedStripe(id, -1L));
@@ -324,13 +322,11 @@ public final class ChunkBatch implements AutoCloseable {
         if (store.deleted().isNews(layer)) {
             reclaim(layer);
         }
-        makeDirect();
         mergedAway += blocks;
     }
 
     /** No more blocks are merged for now, so their space is worth looking for, if it is much. */
     public void mergeEnds() {
-        makeDirect();
         mergeEnds = true;
     }
 
@@ -361,11 +357,6 @@ public final class ChunkBatch implements AutoCloseable {
 
     /** Applies everything, together with the position of the entry that says so. */
     public void commit(LogPosition position) {
-        if (!deferrable.isEmpty()) {
-            deferred.commit(deferrable, position);
-            store.drainIfMuch();
-            return;
-        }
         change(() -> stripes.addTo(batch, handle));
         change(() -> batch.put(handle, ChunkKeys.position(), GroupPosition.encode(position)));
         journal.commit(position.index());
@@ -376,10 +367,10 @@ public final class ChunkBatch implements AutoCloseable {
     }
 
     private void committed() {
-        stripes.committed();
+        stripes.written();
         store.deleted().blocks(deletedBlocks);
         if (reclaims) {
-            store.deleted().reclaimSoon();
+            store.layersDeleted();
         }
         if (mergedAway > 0 || mergeEnds) {
             store.deleted().byMerging(mergedAway, mergeEnds);
@@ -390,13 +381,9 @@ public final class ChunkBatch implements AutoCloseable {
     @Override
     public void close() {
         batch.clear();
-        if (deferred.isEmpty()) { // Otherwise they are prepared for the drain.
-            stripes.end();
-        }
-        cached.end();
+        stripes.end();
+        version.end();
         journal.end();
-        deferrable.clear();
-        direct = false;
         reclaims = false;
         deletedBlocks = 0;
         mergedAway = 0;
@@ -406,24 +393,11 @@ public final class ChunkBatch implements AutoCloseable {
         store.end();
     }
 
-    /** Gives RocksDB what earlier entries deferred. The entry under way, if any, is not changed. */
-    void drain() {
-        deferred.drain(batch);
-    }
-
     void closeForGood() {
         batch.close();
     }
 
     private void putRecord(byte[] recordKey, Consumer<ByteBuf> encoder) {
-        if (deferrable.isEmpty()) {
-            putTable(recordKey, encoder);
-        } else {
-            deferrable.add(new Put(recordKey, encoded(encoder)));
-        }
-    }
-
-    private void putTable(byte[] recordKey, Consumer<ByteBuf> encoder) {
         change(() -> batch.put(handle, recordKey, encoded(encoder)));
     }
 
@@ -436,25 +410,11 @@ public final class ChunkBatch implements AutoCloseable {
      * Goes with every change of a block.
      *
      * @param place null unless it lies in the log from now on
+     * @return the place that it had; null if none
      */
-    private void replace(LayerId layer, long block, LoggedBlock place) {
-        stripes().setPlace(layer.value(), block, place);
-        cached.changing(layer.value(), block);
+    private LoggedBlock replace(LayerId layer, long block, LoggedBlock place) {
         journal.note(layer.value(), block);
-    }
-
-    private LoggedStripes stripes() {
-        makeDirect();
-        return stripes;
-    }
-
-    private void makeDirect() {
-        if (!direct) {
-            drain();
-            direct = true;
-            change(() -> deferred.addTo(batch, deferrable));
-            deferrable.clear();
-        }
+        return stripes.setPlace(layer.value(), block, place);
     }
 
     /** Readers that know where blocks of sealed layers are must not rely on it any more. */
@@ -480,7 +440,6 @@ public final class ChunkBatch implements AutoCloseable {
     }
 
     private void change(Change change) {
-        makeDirect();
         try {
             change.run();
         } catch (RocksDBException e) {

@@ -6,9 +6,11 @@ import io.mirach.model.Epoch;
 import io.mirach.model.LayerId;
 import io.mirach.model.Slot;
 import io.mirach.model.VolumeId;
+import io.mirach.protocol.Checksum;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.LogSegment;
 import io.mirach.server.store.cache.CachedBlocks;
+import io.mirach.server.store.cache.RecordVersion;
 import io.mirach.server.store.copy.BlockCopies;
 import io.mirach.server.store.copy.BlockCopy;
 import io.mirach.server.store.copy.ChangeJournal;
@@ -24,6 +26,7 @@ import io.mirach.server.store.garbage.DeletedBlocks;
 import io.mirach.server.store.garbage.GarbageCollection;
 import io.mirach.server.store.read.AllocatedRuns;
 import io.mirach.server.store.read.AllocationScan;
+import io.mirach.server.store.read.BlockRun;
 import io.mirach.server.store.read.BlocksRead;
 import io.mirach.server.store.read.CachedExtents;
 import io.mirach.server.store.read.ChainReader;
@@ -31,7 +34,6 @@ import io.mirach.server.store.read.LayerOverlap;
 import io.mirach.server.store.read.LayerTree;
 import io.mirach.server.store.read.PatchReader;
 import io.mirach.server.store.read.ReaderCount;
-import io.mirach.server.store.read.RecentWrites;
 import io.mirach.server.store.read.RecordReader;
 import io.mirach.server.store.read.SealedViews;
 import io.mirach.server.store.read.StoredBlock;
@@ -59,8 +61,6 @@ import java.util.function.LongSupplier;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.TableProperties;
 import org.rocksdb.WriteBatch;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * One replica's state of one placement group: blocks and records, changed by {@link ChunkBatch}
@@ -69,24 +69,21 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threading: {@link #begin} waits until the batch before is closed, by the thread that began it;
  * {@link #checkpoint} by any thread, also during a commit; {@link #readForPatch} by who holds the
- * batch; reads by any thread. Scans, copies and exports may wait for the batch under way; {@link
- * #read} never does. Every method may block on the disk, and throws {@link StoreException} if the
- * store failed.
+ * batch; reads by any thread. Every method may block on the disk, and throws {@link StoreException}
+ * if the store failed.
  */
 public final class ChunkStore implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(ChunkStore.class);
     private static final int VIEWS_KEPT = 2048;
-    private static final int REGIONS_KEPT = 4096;
 
     private final ColumnFamily family;
     private final GroupPosition position;
     private final StoreMemory memory;
+    private final LongSupplier journalBytes;
     private final FreeSpace freeSpace;
     private final GarbageCollection garbage;
     private final KeptSegments segments;
     private final SegmentCleaner cleaner;
     private final SealedViews views;
-    private final RecentWrites recent = new RecentWrites();
     private final RecordReader records;
     private final ChainReader reader;
     private final BlockCopies copies;
@@ -110,6 +107,7 @@ public final class ChunkStore implements AutoCloseable {
             StoreMemory memory,
             LongSupplier journalBytes) {
         this.memory = memory;
+        this.journalBytes = journalBytes;
         this.family = family;
         this.freeSpace = freeSpace;
         this.garbage = new GarbageCollection(family, freeSpace);
@@ -119,27 +117,25 @@ public final class ChunkStore implements AutoCloseable {
                         family.call("get", (db, handle) -> db.get(handle, ChunkKeys.position())));
         this.segments = new KeptSegments(files, family.name());
         this.views = new SealedViews(memory.cacheCapacity(VIEWS_KEPT));
-        this.stripes = new LoggedStripes(family, stripeRecords, memory.cacheCapacity(REGIONS_KEPT));
+        RecordVersion version = new RecordVersion();
+        this.stripes = new LoggedStripes(family, stripeRecords, version, segments.liveBlocks());
+        var moves = new CleanerMoves(this, family, segments);
         this.cleaner =
-                new SegmentCleaner(
-                        family, files, segments, stripes, this::moveFromLog, reclaimer, freeSpace);
+                new SegmentCleaner(family, files, segments, stripes, moves, reclaimer, freeSpace);
         var journal = new ChangeJournal(family, position.applied().index(), journalBytes);
         this.inPlace = new InPlaceCopy(this, family, position, segments, cleaner, journal);
-        this.records = new RecordReader(family, recent);
+        this.records = new RecordReader(family);
         CachedBlocks cached = new CachedBlocks(memory.readCache());
-        CachedExtents extents = new CachedExtents(cached, memory.cacheCapacity(VIEWS_KEPT));
-        this.reader = new ChainReader(family, recent, views, stripes, cached, extents, segments);
+        CachedExtents extents = new CachedExtents(version, memory.cacheCapacity(VIEWS_KEPT));
+        this.reader = new ChainReader(family, version, extents, views, stripes, cached, segments);
         this.copies = new BlockCopies(family, segments);
         this.patches = new PatchReader(family, stripes, segments);
         // The batch uses it only while the column family is open.
         ColumnFamilyHandle handle = family.call("begin", (db, open) -> open);
-        var deferred =
-                new DeferredWrites(
-                        family, handle, position, stripes, cached, extents, recent, journal);
-        this.batch = new ChunkBatch(this, stripes, cached, extents, deferred, journal, handle);
+        this.batch = new ChunkBatch(this, stripes, cached, extents, version, journal, handle);
         this.deleted = new DeletedBlocks(family, reclaimer, freeSpace, garbage, cleaner);
         memory.storeOpened();
-        family.beforeClose(this::beforeClose);
+        family.beforeClose(memory::storeClosed);
     }
 
     /** See {@link StoreMemory#cacheCapacity}. */
@@ -169,14 +165,7 @@ public final class ChunkStore implements AutoCloseable {
 
     /** The same with another way to make links to segments durable. */
     synchronized LogPosition checkpoint(Runnable links) {
-        LogPosition durable =
-                cleaner.aroundFlush(
-                        () ->
-                                position.checkpoint(
-                                        () -> {
-                                            drain();
-                                            links.run();
-                                        }));
+        LogPosition durable = cleaner.aroundFlush(() -> position.checkpoint(links));
         garbage.adjust();
         deleted.cleanSegmentsSoon();
         return durable;
@@ -191,9 +180,20 @@ public final class ChunkStore implements AutoCloseable {
         return freeSpace.isLow();
     }
 
+    /** Whether the data dir is marked for level 4, with which journals begin; never blocks. */
+    boolean isAtLevel4() {
+        return journalBytes.getAsLong() > 0;
+    }
+
     /** What commits deleted. */
     DeletedBlocks deleted() {
         return deleted;
+    }
+
+    /** A commit deleted whole layers. */
+    void layersDeleted() {
+        segments.liveBlocks().doubt();
+        deleted.reclaimSoon();
     }
 
     SealedViews views() {
@@ -208,8 +208,9 @@ public final class ChunkStore implements AutoCloseable {
         return segments.keep(segment);
     }
 
-    /** Whether a block with this checksum lies at an offset of a kept segment. */
-    public boolean isLogged(long segment, long offset, int crc) {
+    /** Whether the first 4096 of some bytes, which are borrowed, lie there in a kept segment. */
+    public boolean isLogged(long segment, long offset, ByteBuf bytes) {
+        int crc = Checksum.of(bytes, bytes.readerIndex(), Block.BYTES);
         LoggedBlock place = new LoggedBlock(crc, segment, offset);
         return family.patiently(() -> patches.readLogged(place, logged)) == StoredBlock.INTACT;
     }
@@ -245,48 +246,8 @@ public final class ChunkStore implements AutoCloseable {
         position.commit(changes, newPosition, changes.getDataSize());
     }
 
-    /**
-     * For whoever reads RocksDB alone: it has all that was committed before. May wait for a batch.
-     */
-    void drain() {
-        if (recent.isEmpty()) {
-            return;
-        }
-        ChunkBatch held = begin();
-        try {
-            held.drain();
-        } finally {
-            // Not closed: this thread may be in the middle of an entry.
-            end();
-        }
-    }
-
-    void drainIfMuch() {
-        if (recent.bytes() >= memory.deferredBytesPerStore()) {
-            drain();
-        }
-    }
-
-    private void beforeClose() {
-        memory.storeClosed();
-        try {
-            drain();
-        } catch (StoreException e) {
-            LOG.warn("The last writes of {} are only in its log: {}", family.name(), e.toString());
-        }
-    }
-
     void commitRepair(WriteBatch changes) {
         family.write(changes);
-    }
-
-    private void moveFromLog(List<SegmentCleaner.Moved> blocks) {
-        try (ChunkBatch batch = begin()) {
-            for (SegmentCleaner.Moved each : blocks) {
-                batch.moveFromLog(each.layer(), each.block(), each.place(), each.value());
-            }
-            batch.commitRepair();
-        }
     }
 
     /** Withdraws all admissions; durable when it returns. */
@@ -318,7 +279,6 @@ public final class ChunkStore implements AutoCloseable {
      * @param max how many to look for
      */
     public List<Long> extents(LayerId layer, long from, int max) {
-        drain();
         return records.extents(layer, from, max);
     }
 
@@ -333,7 +293,6 @@ public final class ChunkStore implements AutoCloseable {
 
     /** The keys of a volume's windows of one epoch. */
     List<byte[]> windows(VolumeId volume, Epoch epoch) {
-        drain();
         return records.windows(volume, epoch);
     }
 
@@ -348,13 +307,12 @@ public final class ChunkStore implements AutoCloseable {
     }
 
     /**
-     * Reads one block of one layer, in whatever state it is, to patch it. Uncommitted changes are
-     * not seen.
+     * Reads one block of one layer, in whatever state it is, to patch it. Uncommitted places are
+     * seen, uncommitted values are not.
      *
      * @param into borrowed; gets 4096 bytes from its index 0 on, unless the block is lost
      */
     public StoredBlock readForPatch(LayerId layer, long block, ByteBuf into) {
-        drain();
         return family.patiently(() -> patches.read(layer, block, into));
     }
 
@@ -365,36 +323,21 @@ public final class ChunkStore implements AutoCloseable {
      * @throws DamagedBlockException if it is not intact here either
      */
     public Optional<BlockCopy> copy(LayerId layer, long block) {
-        drain();
         return copies.of(layer, block);
     }
 
-    /**
-     * Reads a run of blocks within one extent, each from the newest layer that has it, all at one
-     * moment. Every block is verified.
-     *
-     * @param chain the layer to read and its older ones, newest first
-     * @param allocator of the buffer that the caller will own
-     * @throws DamagedBlockException if any of the blocks is not intact here
-     */
+    public ChainReader reader() {
+        return reader;
+    }
+
+    /** See {@link ChainReader#read} and {@link BlockRun}. */
     public BlocksRead read(
             List<LayerId> chain,
             int blocksPerExtent,
             long firstBlock,
             int blockCount,
             ByteBufAllocator allocator) {
-        return reader.read(chain, blocksPerExtent, firstBlock, blockCount, allocator);
-    }
-
-    /** As {@link #read}, but never waits for a disk: empty if that might be needed. */
-    public Optional<BlocksRead> readFromMemory(
-            List<LayerId> chain,
-            int blocksPerExtent,
-            long firstBlock,
-            int blockCount,
-            ByteBufAllocator allocator) {
-        return Optional.ofNullable(
-                reader.fromMemory(chain, blocksPerExtent, firstBlock, blockCount, allocator));
+        return reader.read(new BlockRun(chain, blocksPerExtent, firstBlock, blockCount), allocator);
     }
 
     /**
@@ -405,7 +348,6 @@ public final class ChunkStore implements AutoCloseable {
      */
     public AllocatedRuns allocated(
             List<LayerId> chain, int blocksPerExtent, BlockRange range, int maxRuns) {
-        drain();
         return AllocationScan.allocated(family, chain, blocksPerExtent, range, maxRuns);
     }
 
@@ -417,7 +359,6 @@ public final class ChunkStore implements AutoCloseable {
      */
     public AllocatedRuns held(
             Collection<LayerId> layers, int blocksPerExtent, BlockRange range, int maxRuns) {
-        drain();
         return AllocationScan.held(family, List.copyOf(layers), blocksPerExtent, range, maxRuns);
     }
 
@@ -433,7 +374,6 @@ public final class ChunkStore implements AutoCloseable {
             long fromExtent,
             int maxExtents,
             LayerTree.Tally tally) {
-        drain();
         return ReaderCount.run(family, tree, blocksPerExtent, fromExtent, maxExtents, tally);
     }
 
@@ -444,7 +384,6 @@ public final class ChunkStore implements AutoCloseable {
      */
     public LayerOverlap overlap(
             LayerId lower, LayerId upper, int blocksPerExtent, long fromExtent, int maxRecords) {
-        drain();
         return LayerOverlap.of(family, lower, upper, blocksPerExtent, fromExtent, maxRecords);
     }
 
@@ -454,7 +393,6 @@ public final class ChunkStore implements AutoCloseable {
 
     /** The state as it is now, to be read by another replica. */
     public StateExport export() {
-        drain();
         return new StateExport(family, segments);
     }
 

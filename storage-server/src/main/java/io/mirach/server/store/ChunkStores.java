@@ -60,7 +60,7 @@ public final class ChunkStores implements AutoCloseable {
     private final FreeSpace freeSpace;
     private final BackgroundRate rate;
     private final SegmentFiles segments;
-    private final StripeRecords stripeRecords = new StripeRecords();
+    private final StripeRecords stripeRecords;
     private final UnreadableFamilies unreadable;
     private final BackgroundFailures failures;
     private final StoreMemory memory;
@@ -77,6 +77,7 @@ public final class ChunkStores implements AutoCloseable {
             Path dir, StoreMemory memory, FreeSpace freeSpace, StoreFailureListener failureListener)
             throws RocksDBException, IOException {
         this.memory = memory;
+        this.stripeRecords = new StripeRecords(memory.stripeRecordsPerDir());
         this.dir = dir;
         this.freeSpace = freeSpace;
         this.rate =

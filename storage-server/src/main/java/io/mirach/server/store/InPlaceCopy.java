@@ -64,7 +64,6 @@ public final class InPlaceCopy implements CopyTarget {
 
     /** Asks a source for the next round. Only the first one checks the history. */
     public byte[] request() {
-        store.drain();
         Optional<LastChange> last =
                 isMixed()
                         ? Optional.empty()
@@ -76,7 +75,6 @@ public final class InPlaceCopy implements CopyTarget {
 
     /** See {@link CopySource}. */
     public CopySource give(byte[] request, long lastRoundBytes) {
-        store.drain();
         return new CopySource(family, segments, request, lastRoundBytes);
     }
 
@@ -171,8 +169,7 @@ public final class InPlaceCopy implements CopyTarget {
                         brought.nextClearBit(bit) - bit);
             }
             boolean isHeld = own.isPresent(bit) || own.isZero(bit);
-            batch.putLoggedBlock(
-                    layer, first + bit, place.crc(), place.segment(), place.offset(), isHeld);
+            batch.putLoggedBlock(layer, first + bit, place, isHeld);
             own.setPresent(bit, index);
         }
         own.setLastChangedIndex(index);
@@ -222,6 +219,7 @@ public final class InPlaceCopy implements CopyTarget {
         batch.deleteRange(ChunkKeys.journal(0), ChunkKeys.journal(-1L));
         journal.beginAnew(at.index());
         segments.forgetLog();
+        batch.clearCached();
     }
 
     /** Lets entries be applied behind the finished copy. Writes nothing. */

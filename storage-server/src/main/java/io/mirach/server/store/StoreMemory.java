@@ -3,6 +3,7 @@ package io.mirach.server.store;
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.mirach.server.store.cache.ReadCache;
 import io.mirach.server.store.rocks.RocksLibrary;
+import io.mirach.server.store.segment.StripeRecords;
 import java.lang.management.ManagementFactory;
 import java.util.HashSet;
 import java.util.Map;
@@ -20,12 +21,11 @@ import java.util.function.IntSupplier;
  */
 public final class StoreMemory implements AutoCloseable {
     private static final long LOOK_SECONDS = 30;
-    // A drain of so much takes some milliseconds. With a quarter of it, most of the gain is gone.
-    private static final long MAX_DEFERRED_BYTES = 4 << 20;
-    private static final long ALL_DEFERRED_BYTES = Runtime.getRuntime().maxMemory() / 16;
     // The caches of a store's records take 10 MiB when full. All stores get a sixth of the heap.
     private static final long FULL_CACHES =
             Math.max(1, Runtime.getRuntime().maxMemory() / 6 / (10 << 20));
+    // The deletion of a layer looks at all of them.
+    private static final int MAX_STRIPE_RECORDS = 128 << 10;
     private static final long MIN_SHARE_BYTES = 1 << 20;
     // Segments are small: so many are 128 GiB of blocks.
     private static final int MAX_OPEN_SEGMENTS = 16 << 10;
@@ -104,9 +104,10 @@ public final class StoreMemory implements AutoCloseable {
         };
     }
 
-    /** How much of the heap an open store may take for {@link DeferredWrites}. */
-    long deferredBytesPerStore() {
-        return Math.min(MAX_DEFERRED_BYTES, ALL_DEFERRED_BYTES / openStores.get());
+    /** How many records of places a data dir may keep: all dirs get an eighth of the heap. */
+    int stripeRecordsPerDir() {
+        long bytes = Runtime.getRuntime().maxMemory() / 8 / dirs;
+        return (int) Math.min(MAX_STRIPE_RECORDS, bytes / StripeRecords.MAX_RECORD_BYTES);
     }
 
     ReadCache readCache() {

@@ -33,6 +33,7 @@ class BlobDamageTest {
     void damage() throws IOException {
         whole = new Replica(folder.resolve("whole"), StoreConfigs.flushed());
         replica = new Replica(folder.resolve("replica"), StoreConfigs.flushed());
+        replica.sharesFiles = false;
         whole.apply(
                 Commands.open(Commands.VOLUME, Commands.HEAD),
                 Commands.admit(Commands.VOLUME, 1, Commands.EPOCH));

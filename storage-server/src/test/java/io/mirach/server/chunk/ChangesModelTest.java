@@ -160,7 +160,7 @@ class ChangesModelTest {
     }
 
     private void serve() {
-        service.serve(Replica.DIR, PG, new DirectLog(replica.machine), replica.machine);
+        service.serve(Replica.DIR, PG, new DirectLog(replica), replica.machine);
     }
 
     private void change() {

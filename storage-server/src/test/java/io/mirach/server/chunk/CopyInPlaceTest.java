@@ -44,6 +44,8 @@ class CopyInPlaceTest {
     void open() {
         leader = new Replica(dir.resolve("leader"), StoreConfigs.flushed());
         away = new Replica(dir.resolve("away"), StoreConfigs.unflushed());
+        leader.journalBytes.set(0);
+        away.journalBytes.set(0);
         openVolume();
     }
 
@@ -59,7 +61,6 @@ class CopyInPlaceTest {
         away.journalBytes.set(ChangeJournal.MAX_BYTES);
         int extents = 100;
         fill(extents, 1);
-        // The replica's last entry is drained together with those that it misses.
         for (int block = 0; block < 50; block++) {
             writeBlock(block, 2);
         }

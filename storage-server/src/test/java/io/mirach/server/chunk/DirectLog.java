@@ -1,5 +1,6 @@
 package io.mirach.server.chunk;
 
+import io.mirach.raft.EntryPlace;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.Members;
 import io.mirach.raft.Peer;
@@ -7,6 +8,7 @@ import io.mirach.raft.RefusedException;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.raft.ReplicatedLog;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -22,14 +24,16 @@ final class DirectLog implements ReplicatedLog<ChunkReply> {
     final List<UUID> transfers = new ArrayList<>();
     final List<UUID> followers = new ArrayList<>();
     private final ChunkStateMachine machine;
+    private final LogFolder files;
     private final List<Proposal> held = new ArrayList<>();
     private boolean holding;
     private RuntimeException refusal;
     private RefusedException readRefusal;
     private long nextIndex;
 
-    DirectLog(ChunkStateMachine machine) {
-        this.machine = machine;
+    DirectLog(Replica replica) {
+        this.machine = replica.machine;
+        this.files = new LogFolder(replica.dir.resolve("raft-" + UUID.randomUUID()));
         this.nextIndex = machine.appliedPosition().index() + 1;
     }
 
@@ -73,9 +77,10 @@ final class DirectLog implements ReplicatedLog<ChunkReply> {
 
     private void apply(ByteBuf command, CompletableFuture<ChunkReply> reply) {
         try {
-            List<ChunkReply> replies =
-                    machine.apply(new LogPosition(1, nextIndex++), List.of(command));
-            reply.complete(replies.get(0));
+            LogPosition position = new LogPosition(1, nextIndex++);
+            Optional<EntryPlace> place =
+                    files.put(position, List.of(ByteBufUtil.getBytes(command)));
+            reply.complete(machine.apply(position, List.of(command), () -> place).get(0));
         } finally {
             command.release();
         }

@@ -90,7 +90,7 @@ class LayerReaperTest {
     }
 
     private void reap() {
-        service.serve(Replica.DIR, PG, new DirectLog(replica.machine), replica.machine);
+        service.serve(Replica.DIR, PG, new DirectLog(replica), replica.machine);
         reaper.start();
     }
 
@@ -264,7 +264,7 @@ class LayerReaperTest {
         apply(Commands.write(Commands.identity(0, 1, 1, HEAD), 0, content, false));
         // Before it is read as a snapshot.
         apply(Commands.seal(HEAD, SECOND, HEAD.value()));
-        DirectLog log = new DirectLog(replica.machine);
+        DirectLog log = new DirectLog(replica);
         service.serve(Replica.DIR, PG, log, replica.machine);
         reaper.start();
         AtomicBoolean over = new AtomicBoolean();

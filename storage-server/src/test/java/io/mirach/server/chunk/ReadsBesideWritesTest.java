@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.Block;
 import io.mirach.protocol.cluster.GroupOrder;
-import io.mirach.raft.LogPosition;
 import io.mirach.server.store.BlockVersions;
 import io.mirach.server.store.StoreConfigs;
 import io.mirach.server.store.format.LoggedStripe;
+import io.mirach.server.store.read.BlockRun;
 import io.netty.buffer.ByteBufAllocator;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -87,38 +87,42 @@ class ReadsBesideWritesTest {
     private Optional<int[]> fromMemory(int firstBlock, int blocks) {
         return replica.machine
                 .store()
-                .readFromMemory(
-                        List.of(Commands.HEAD),
-                        EXTENT_BYTES / Block.BYTES,
-                        firstBlock,
-                        blocks,
+                .reader()
+                .fromMemory(
+                        new BlockRun(
+                                List.of(Commands.HEAD),
+                                EXTENT_BYTES / Block.BYTES,
+                                firstBlock,
+                                blocks),
                         ByteBufAllocator.DEFAULT)
                 .map(BlockVersions::of);
     }
 
     @Test
-    void onlySmallReadsOfTheLogFillTheCache() {
+    void readsFillTheCacheAndWritesOnlyKeepItCurrent() {
         write(0, BLOCKS, 1);
-        assertThat(read(0, BLOCKS)).containsOnly(1);
         assertThat(fromMemory(0, 1)).isEmpty();
         assertThat(read(0, 4)).containsOnly(1);
         assertThat(fromMemory(0, 4).orElseThrow()).containsExactly(1, 1, 1, 1);
-        write(0, BLOCKS, 2);
+        write(2, 4, 2);
+        assertThat(fromMemory(0, 4).orElseThrow()).containsExactly(1, 1, 2, 2);
+        assertThat(fromMemory(4, 1)).isEmpty();
+        replica.sharesFiles = false;
+        write(0, 1, 3);
         assertThat(fromMemory(0, 1)).isEmpty();
-        assertThat(read(0, 4)).containsOnly(2);
+        assertThat(read(0, 2)).containsExactly(3, 1);
     }
 
     @Test
     void oneReadFindsBlocksInTheLogInRocksDbAndNowhere() {
         write(0, BLOCKS + 8, 1);
+        replica.sharesFiles = false;
         write(3, 2, 2);
         write(BLOCKS + 9, 1, 3);
         int[] expected = new int[BLOCKS + 11];
         Arrays.fill(expected, 0, BLOCKS + 8, 1);
         Arrays.fill(expected, 3, 5, 2);
         expected[BLOCKS + 9] = 3;
-        assertEveryRangeReads(expected);
-        drain();
         assertEveryRangeReads(expected);
         replica.restart();
         assertEveryRangeReads(expected);
@@ -138,43 +142,24 @@ class ReadsBesideWritesTest {
         readWhile(
                 version -> {
                     int blocks = version % 3 == 0 ? 2 : 8;
+                    replica.sharesFiles = version % 4 != 0;
                     write(BLOCKS - blocks, blocks, version);
-                });
+                },
+                2);
     }
 
     @Test
-    void norDoesOneOfWhichOnlyAPartIsDeferred() {
-        readWhile(
-                version -> {
-                    write(BLOCKS - 2, 2, version);
-                    drain();
-                    write(BLOCKS - 1, 1, version);
-                });
+    void norDoesOneWhoseWriteSpansTwoStripes() {
+        write(BLOCKS - 2, 4, 1);
+        readWhile(version -> write(BLOCKS - 2, 4, version), 3);
     }
 
-    private void drain() {
-        replica.machine.export().close();
-    }
-
-    @Test
-    void checkpointHasTheDeferredWritesThatItsPositionNames() {
-        write(0, 8, 1);
-        write(1, 1, 2);
-        LogPosition durable = replica.machine.checkpoint();
-        assertThat(durable).isEqualTo(replica.machine.appliedPosition());
-        write(2, 1, 3);
-
-        // Nothing is flushed, and the log is not applied again.
-        replica.closeStores();
-        replica.openStores();
-
-        assertThat(replica.machine.appliedPosition()).isEqualTo(durable);
-        assertThat(read(0, 3)).containsExactly(1, 2, 1);
-    }
-
-    private void readWhile(IntConsumer writer) {
+    /**
+     * @param alike how many of the blocks that are read together each write has
+     */
+    private void readWhile(IntConsumer writer, int alike) {
         write(BLOCKS - 8, 8, 1);
-        CompletableFuture<Void> reader = CompletableFuture.runAsync(this::readUntilOver);
+        CompletableFuture<Void> reader = CompletableFuture.runAsync(() -> readUntilOver(alike));
         try {
             for (int version = 2; version <= VERSIONS && !reader.isDone(); version++) {
                 writer.accept(version);
@@ -187,7 +172,7 @@ class ReadsBesideWritesTest {
         assertThat(read(BLOCKS - 1, 1)).containsExactly(VERSIONS);
     }
 
-    private void readUntilOver() {
+    private void readUntilOver(int alike) {
         int seen = 1;
         for (int turn = 0; !over; turn++) {
             int least = Math.max(seen, acknowledged);
@@ -196,9 +181,7 @@ class ReadsBesideWritesTest {
             int[] versions = turn % 2 == 0 ? read(first, blocks) : readMemoryFirst(first, blocks);
             seen = versions[0];
             assertThat(seen).isGreaterThanOrEqualTo(least);
-            if (versions.length > 1) {
-                assertThat(versions[1]).isEqualTo(seen);
-            }
+            assertThat(Arrays.copyOf(versions, Math.min(blocks, alike))).containsOnly(seen);
         }
     }
 }

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the event loops of a node with several data dirs answer by themselves. */
+/** What event loops answer by themselves. */
 @Timeout(60)
 class ReadsFromMemoryTest {
     @TempDir Path dir;
@@ -52,11 +52,9 @@ class ReadsFromMemoryTest {
     }
 
     @Test
-    void deferredAndCachedBlocksNeedNoReaderButStoredOnesDo() {
+    void cachedBlocksNeedNoReaderButStoredOnesDo() {
         assertHandedOver(0, 1);
         write(0, 2, 7);
-        assertThat(read(withoutReaders, 0, 2)).containsExactly(7, 7);
-        drain();
         assertHandedOver(0, 2);
         assertThat(read(served.service, 0, 2)).containsExactly(7, 7);
         assertThat(read(withoutReaders, 0, 2)).containsExactly(7, 7);
@@ -64,21 +62,17 @@ class ReadsFromMemoryTest {
     }
 
     @Test
-    void anOverwrittenBlockDoesNotComeFromTheCache() {
+    void anOverwrittenBlockComesFromTheCacheAsItIsNow() {
         write(0, 2, 7);
-        drain();
         assertThat(read(served.service, 0, 2)).containsExactly(7, 7);
         write(1, 1, 8);
-        assertThat(read(withoutReaders, 1, 1)).containsExactly(8);
-        assertHandedOver(0, 2);
-        drain();
-        assertHandedOver(1, 1);
-        assertThat(read(withoutReaders, 0, 1)).containsExactly(7);
+        assertThat(read(withoutReaders, 0, 2)).containsExactly(7, 8);
     }
 
     @Test
     void neitherAFencedReaderNorAFormerLeaderUsesTheMemory() {
         write(0, 1, 7);
+        assertThat(read(served.service, 0, 1)).containsExactly(7);
         await(served.service.order(ServedVolume.admit(2, new Epoch(Commands.EPOCH.value() + 1))));
         assertThat(failure(withoutReaders.read(readRequest(0, 1)))).isEqualTo(ErrorCode.FENCED);
         served.log.refuseReads(
@@ -95,10 +89,6 @@ class ReadsFromMemoryTest {
                                 firstBlock * Block.BYTES,
                                 data,
                                 false)));
-    }
-
-    private void drain() {
-        served.replica.machine.export().close();
     }
 
     /** The first byte of each block. */

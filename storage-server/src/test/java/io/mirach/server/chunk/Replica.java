@@ -6,6 +6,7 @@ import io.mirach.server.store.ChunkStores;
 import io.mirach.server.store.StoreConfig;
 import io.mirach.server.store.StoreConfigs;
 import io.mirach.server.store.StoreMemory;
+import io.mirach.server.store.copy.ChangeJournal;
 import io.mirach.server.store.copy.StateExport;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -31,8 +32,11 @@ final class Replica implements AutoCloseable {
     final RecordedDamage damage = new RecordedDamage();
     final List<Ordered> digestsOrdered = new ArrayList<>();
     final AtomicLong usableBytes = new AtomicLong(Long.MAX_VALUE);
-    final AtomicLong journalBytes = new AtomicLong();
+    final AtomicLong journalBytes = new AtomicLong(ChangeJournal.MAX_BYTES);
     ChunkStateMachine machine;
+
+    /** If not, all blocks become values of RocksDB, as on a file system without hard links. */
+    boolean sharesFiles = true;
 
     /** What happens after the stores have been opened, while the log is verified. */
     Runnable whileLogIsVerified = () -> {};
@@ -77,7 +81,8 @@ final class Replica implements AutoCloseable {
     private List<ChunkReply> apply(Entry entry) {
         files.purge(machine.durablePosition().index());
         Optional<EntryPlace> place = files.put(entry.position(), entry.commands());
-        return machine.apply(entry.position(), views(entry), () -> place);
+        return machine.apply(
+                entry.position(), views(entry), () -> place.filter(any -> sharesFiles));
     }
 
     private Entry append(List<ByteBuf> commands) {

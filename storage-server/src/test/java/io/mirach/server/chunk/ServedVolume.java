@@ -47,7 +47,7 @@ final class ServedVolume implements AutoCloseable {
             LongSupplier nanoTime,
             Function<LayerId, CompletableFuture<Optional<Sealing>>> newHeads) {
         replica = new Replica(dir, StoreConfigs.unflushed());
-        log = new DirectLog(replica.machine);
+        log = new DirectLog(replica);
         peerRoom = new PeerRoom(nanoTime);
         service =
                 new ChunkService(

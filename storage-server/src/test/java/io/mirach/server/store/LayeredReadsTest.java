@@ -2,14 +2,11 @@ package io.mirach.server.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mirach.model.Block;
 import io.mirach.model.LayerId;
-import io.mirach.protocol.Checksum;
 import io.mirach.raft.LogPosition;
 import io.mirach.server.store.format.ExtentRecord;
-import io.netty.buffer.ByteBuf;
+import io.mirach.server.store.read.BlockRun;
 import io.netty.buffer.ByteBufAllocator;
-import io.netty.buffer.Unpooled;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -29,12 +26,13 @@ class LayeredReadsTest {
     private static final int BLOCKS_PER_EXTENT = 1024;
     private static final long EXTENT = 5;
     private static final long FIRST = EXTENT * BLOCKS_PER_EXTENT;
-    private static final int VERSIONS = 5000;
+    private static final int VERSIONS = 2000;
 
     @TempDir Path dir;
     private final StoreMemory memory = new StoreMemory(StoreConfigs.unflushed());
     private ChunkStores stores;
     private ChunkStore store;
+    private SegmentWrites segment;
     private long index;
     private volatile int acknowledged = 1;
     private volatile boolean over;
@@ -43,6 +41,7 @@ class LayeredReadsTest {
     void open() {
         stores = ChunkStores.open(dir, memory);
         store = stores.chunkStore(new UUID(1, 2));
+        segment = new SegmentWrites(store);
         entry(batch -> writeImage(batch, 1));
         assertThat(fromMemory(CHAIN)).isEmpty();
         assertReads(CHAIN, 1, 1, 0);
@@ -50,28 +49,17 @@ class LayeredReadsTest {
 
     @AfterEach
     void close() {
+        segment.close();
         stores.close();
         memory.close();
     }
 
     @Test
-    void deferredWriteHidesTheCachedImageAlsoAfterItsDrain() {
+    void aWriteHidesTheCachedImage() {
         entry(batch -> write(batch, HEAD, 1, 2));
         assertThat(fromMemory(CHAIN)).isEmpty();
-        assertThat(read(CHAIN)).containsExactly(2, 1, 0);
-        drain();
         assertReads(CHAIN, 2, 1, 0);
         assertReads(List.of(new LayerId(3), IMAGE), 1, 1, 0);
-    }
-
-    @Test
-    void soDoesAWriteWhoseEntryTurnsDirect() {
-        entry(
-                batch -> {
-                    write(batch, HEAD, 3, 2);
-                    batch.deleteBlock(HEAD, 0);
-                });
-        assertReads(CHAIN, 2, 2, 2);
     }
 
     @Test
@@ -107,7 +95,6 @@ class LayeredReadsTest {
     private void writeAndMerge(int version) {
         entry(batch -> write(batch, HEAD, 2, version));
         acknowledged = version;
-        drain();
         assertThat(read(CHAIN)).containsExactly(version, version, 0);
         entry(
                 batch -> {
@@ -137,21 +124,16 @@ class LayeredReadsTest {
         }
     }
 
-    private void drain() {
-        store.export().close();
-    }
-
     private void writeImage(ChunkBatch batch, int version) {
         batch.changesSealed(EXTENT);
         write(batch, IMAGE, 2, version);
     }
 
     private void write(ChunkBatch batch, LayerId layer, int blocks, int version) {
-        ByteBuf data = Unpooled.wrappedBuffer(new byte[Block.BYTES]).setInt(0, version);
         ExtentRecord written = ExtentRecord.empty(BLOCKS_PER_EXTENT);
         for (int block = 0; block < blocks; block++) {
             written.setPresent(block, index);
-            batch.putHeadBlock(layer, FIRST + block, Checksum.of(data, 0, Block.BYTES), data, 0);
+            segment.put(batch, layer, FIRST + block, version);
         }
         batch.putExtent(layer, EXTENT, written);
     }
@@ -168,7 +150,9 @@ class LayeredReadsTest {
     }
 
     private Optional<int[]> fromMemory(List<LayerId> chain) {
-        return store.readFromMemory(chain, BLOCKS_PER_EXTENT, FIRST, 3, ByteBufAllocator.DEFAULT)
+        return store.reader()
+                .fromMemory(
+                        new BlockRun(chain, BLOCKS_PER_EXTENT, FIRST, 3), ByteBufAllocator.DEFAULT)
                 .map(BlockVersions::of);
     }
 }

@@ -4,6 +4,7 @@ import io.mirach.admin.NodeDutyRequest;
 import io.mirach.admin.PgView;
 import io.mirach.admin.VerificationView;
 import io.mirach.admin.VerificationView.Verdict;
+import io.mirach.model.PlacementGroupId;
 import io.mirach.ops.chaos.cluster.ChaosException;
 import io.mirach.ops.chaos.cluster.Cluster;
 import io.mirach.ops.chaos.cluster.ClusterNode;
@@ -18,11 +19,13 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * A stopped node's RocksDB files are damaged. Then it leads, so that clients ask it for what is
- * damaged: nothing of that may be served. It must be repaired, or the replica made anew.
+ * The files of a stopped node's store are damaged. Then it leads, so that clients ask it for what
+ * is damaged: nothing of that may be served. It must be repaired, or the replica made anew.
  */
 final class DamagedStore {
     private static final Duration MAINTENANCE = Duration.ofMinutes(5);
+    // Then only the store has the cold blocks of a group.
+    private static final long BEYOND_LOG_BYTES = 48 << 20;
     private static final Duration LEAD_LIMIT = Duration.ofSeconds(30);
     private static final Duration REPAIR_LIMIT = Duration.ofMinutes(2);
     private static final Duration LOOK_INTERVAL = Duration.ofMillis(200);
@@ -30,7 +33,7 @@ final class DamagedStore {
     /** What is done to the files. */
     interface Damage {
         /**
-         * @param store the folder with RocksDB's files, which nobody has open
+         * @param store the folder with these files, which nobody has open
          * @return the cold blocks that cannot be read right any more
          */
         Set<Long> strike(Path store);
@@ -57,6 +60,8 @@ final class DamagedStore {
 
     /** Does the damage, has clients read what is damaged, and waits until all is well again. */
     String strike(Damage damage) throws InterruptedException {
+        int group = 1 + scene.random().nextInt(cluster.placementGroupCount());
+        scene.needed(RegistersWorkload.class).fill(new PlacementGroupId(group), BEYOND_LOG_BYTES);
         victim.stop();
         Set<Long> blocks = damage.strike(victim.dataDir().resolve("store"));
         String what = damage + " of " + victim.name();

@@ -7,8 +7,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Bits of a stopped node's RocksDB files flip. Then it leads, so that clients ask it for what is
- * damaged: nothing of that may be served. It must be repaired, or the replica made anew.
+ * Bits of a stopped node's store flip. Then it leads, so that clients ask it for what is damaged:
+ * nothing of that may be served. It must be repaired, or the replica made anew.
  */
 final class FlipStore implements Fault {
     private static final int BLOCKS = 3;
@@ -21,7 +21,7 @@ final class FlipStore implements Fault {
 
     @Override
     public String description() {
-        return "bits of a stopped node's RocksDB files flip; to be repaired, and never served";
+        return "bits of a stopped node's store flip; to be repaired, and never served";
     }
 
     @Override

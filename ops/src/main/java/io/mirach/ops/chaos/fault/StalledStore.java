@@ -24,7 +24,6 @@ final class StalledStore implements Fault {
     private static final Duration LIMIT = Duration.ofMinutes(4);
     private static final Duration END_LIMIT = Duration.ofMinutes(1);
     private static final long STEP_BYTES = 8 << 20;
-    // The largest that the store takes itself, and one whose blocks stay in the log.
     private static final int SMALL_WRITE_BYTES = 16 << 10;
     private static final int LARGE_WRITE_BYTES = 64 << 10;
 

@@ -23,8 +23,8 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Bits of RocksDB's files, {@code .blob} and {@code .sst}, that are flipped while nobody has the
- * files open. Confined to one thread.
+ * Bits of a store's files that are flipped while nobody has the files open: of RocksDB's, and of
+ * the segments that the log has dropped. Confined to one thread.
  */
 final class StoreFlips {
     private record Place(Path file, long position) {}
@@ -41,9 +41,9 @@ final class StoreFlips {
      */
     StoreFlips(Path folder, Random random) {
         this.random = random;
-        try (Stream<Path> all = Files.list(folder)) {
+        try (Stream<Path> all = Files.walk(folder)) {
             this.files =
-                    all.filter(file -> isBlob(file) || file.toString().endsWith(".sst"))
+                    all.filter(file -> hasBlocks(file) || file.toString().endsWith(".sst"))
                             .sorted()
                             .toList();
         } catch (IOException e) {
@@ -51,8 +51,21 @@ final class StoreFlips {
         }
     }
 
-    private static boolean isBlob(Path file) {
-        return file.toString().endsWith(".blob");
+    private static boolean hasBlocks(Path file) {
+        return file.toString().endsWith(".blob") || isSegment(file);
+    }
+
+    private static boolean isSegment(Path file) {
+        return file.getParent().getParent().endsWith("segments");
+    }
+
+    /** Damage there would cost the replica at its start, before anybody reads. */
+    private static boolean isInLog(Path file) {
+        try {
+            return (int) Files.getAttribute(file, "unix:nlink") > 1;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /**
@@ -101,7 +114,10 @@ final class StoreFlips {
 
     /** Flips bits anywhere, in the small files of keys as often as in those of blocks. */
     void flipAnywhere(int count) {
-        List<Path> filled = files.stream().filter(file -> file.toFile().length() > 0).toList();
+        List<Path> filled =
+                files.stream()
+                        .filter(file -> file.toFile().length() > 0 && !isInLog(file))
+                        .toList();
         for (int i = 0; i < count && !filled.isEmpty(); i++) {
             Path file = filled.get(random.nextInt(filled.size()));
             flip(new Place(file, random.nextLong(file.toFile().length())));
@@ -116,10 +132,12 @@ final class StoreFlips {
     }
 
     /**
-     * Flips back what is still there. RocksDB never changes a file and never gives its name to
-     * another one, so the files are what they were.
+     * Flips back what is still there in RocksDB's files. RocksDB never changes a file and never
+     * gives its name to another one, so the files are what they were. In segments, nobody reads
+     * what was repaired.
      */
     void undo() {
+        flipped.keySet().removeIf(place -> isSegment(place.file()));
         flipped.forEach(
                 (place, bit) -> {
                     try {
@@ -135,12 +153,12 @@ final class StoreFlips {
     }
 
     /**
-     * By block, where its newest value lies: more than once if entries of the log were applied
-     * again.
+     * By block, where its newest value lies: more than once if it was moved, or entries were
+     * applied again. Without those that the log still has.
      */
     private Map<Long, List<Copy>> newestCopies(Set<Long> blocks) {
         Map<Long, List<Copy>> newest = new TreeMap<>();
-        for (Path file : files.stream().filter(StoreFlips::isBlob).toList()) {
+        for (Path file : files.stream().filter(StoreFlips::hasBlocks).toList()) {
             ByteBuffer bytes = read(file);
             for (int at = 0; at + Block.BYTES <= bytes.limit(); at++) {
                 long block = bytes.getLong(at + Long.BYTES);
@@ -150,6 +168,7 @@ final class StoreFlips {
                 }
             }
         }
+        newest.values().removeIf(copies -> copies.stream().anyMatch(each -> isInLog(each.file())));
         return newest;
     }
 
@@ -173,7 +192,10 @@ final class StoreFlips {
 
     @Override
     public String toString() {
-        long blobs = flipped.keySet().stream().filter(place -> isBlob(place.file())).count();
-        return blobs + " bits in .blob and " + (flipped.size() - blobs) + " in .sst files";
+        long blocks = flipped.keySet().stream().filter(place -> hasBlocks(place.file())).count();
+        return blocks
+                + " bits in files of blocks and "
+                + (flipped.size() - blocks)
+                + " in .sst files";
     }
 }

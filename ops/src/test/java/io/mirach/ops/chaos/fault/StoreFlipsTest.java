@@ -39,7 +39,7 @@ class StoreFlipsTest {
                         OptionalLong.of(5),
                         OptionalLong.of(4));
         assertThat(values(second, 7, 6)).containsExactly(OptionalLong.empty(), OptionalLong.of(20));
-        assertThat(flips).hasToString("2 bits in .blob and 0 in .sst files");
+        assertThat(flips).hasToString("2 bits in files of blocks and 0 in .sst files");
     }
 
     @Test
@@ -60,6 +60,19 @@ class StoreFlipsTest {
 
         assertThat(Files.readAllBytes(kept)).isEqualTo(keptBytes);
         assertThat(table).doesNotExist();
+    }
+
+    @Test
+    void segmentsAreDamagedOnlyOnceTheLogHasDroppedThem() throws IOException {
+        Files.createDirectories(folder.resolve("segments/pg-1"));
+        Path dropped = write("segments/pg-1/0", content(7, 9), content(8, 1));
+        Path logged = write("segments/pg-1/50", content(8, 2));
+        Files.createLink(folder.resolve("log_50-90"), logged);
+
+        assertThat(new StoreFlips(folder, new Random(1)).flipBlocks(List.of(7L, 8L), 2))
+                .containsExactly(7L);
+        assertThat(values(dropped, 7, 8)).containsExactly(OptionalLong.empty(), OptionalLong.of(1));
+        assertThat(values(logged, 8)).containsExactly(OptionalLong.of(2));
     }
 
     private Path write(String name, byte[]... contents) throws IOException {

@@ -177,7 +177,8 @@ public final class SectorSums {
     boolean isAppendedAt(long offsetBytes, ByteBuffer data) {
         long first = (offsetBytes + SECTOR_BYTES - 1) / SECTOR_BYTES;
         long end = (offsetBytes + data.remaining()) / SECTOR_BYTES;
-        if (offsetBytes < 0 || end - first < PAGE_SECTORS || end > fullSectors) {
+        // A block fills so many wherever it begins.
+        if (offsetBytes < 0 || end - first < PAGE_SECTORS - 1 || end > fullSectors) {
             return false;
         }
         CRC32C check = new CRC32C();

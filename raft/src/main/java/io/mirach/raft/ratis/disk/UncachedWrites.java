@@ -1,56 +1,42 @@
 package io.mirach.raft.ratis.disk;
 
-import com.sun.nio.file.ExtendedOpenOption;
+import io.mirach.raft.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Lets a follower write its log past the page cache. Only leaders answer reads, so a follower's
- * pages would cost a copy each, and push out those that are read. The checksums of what was written
- * stay in memory until it is applied: to read it back would now wait for the disk. Thread-safe.
+ * Lets a replica write its log past the page cache. Its pages would cost a copy each, and the store
+ * does not read them there. The checksums of what was written stay in memory until it is applied:
+ * to read it back would now wait for the disk. Thread-safe.
  */
 public final class UncachedWrites implements AutoCloseable {
-    /** Such a write's address, position and length are multiples of this. */
-    public static final int PAGE_BYTES = 4096;
-
-    private static final Logger LOG = LoggerFactory.getLogger(UncachedWrites.class);
     // By the log's directory: Ratis tells a segment's writer nothing but the file.
     private static final Map<Path, UncachedWrites> LOGS = new ConcurrentHashMap<>();
-    // Nobody looks at what is read into it.
-    private static final ByteBuffer PROBE =
-            ByteBuffer.allocateDirect(2 * PAGE_BYTES).alignedSlice(PAGE_BYTES).limit(PAGE_BYTES);
 
     private final Path directory;
-    private final BooleanSupplier leads;
     private final LongSupplier appliedIndex;
     // By the index of a segment's first entry.
     private final NavigableMap<Long, SectorSums> written = new ConcurrentSkipListMap<>();
 
-    private UncachedWrites(Path directory, BooleanSupplier leads, LongSupplier appliedIndex) {
+    private UncachedWrites(Path directory, LongSupplier appliedIndex) {
         this.directory = directory;
-        this.leads = leads;
         this.appliedIndex = appliedIndex;
     }
 
     /**
-     * Allows them in one log, until the result is closed. The log's own thread asks the suppliers,
+     * Allows them in one log, until the result is closed. The log's own thread asks the supplier,
      * which must not block.
      */
-    public static UncachedWrites allow(
-            Path directory, BooleanSupplier leads, LongSupplier appliedIndex) {
-        UncachedWrites log = new UncachedWrites(directory, leads, appliedIndex);
+    public static UncachedWrites allow(Path directory, LongSupplier appliedIndex) {
+        UncachedWrites log = new UncachedWrites(directory, appliedIndex);
         LOGS.put(directory, log);
         return log;
     }
@@ -74,32 +60,8 @@ public final class UncachedWrites implements AutoCloseable {
         if (applying != null) {
             written.headMap(applying).clear();
         }
-        if (leads.getAsBoolean()) {
-            return Optional.empty();
-        }
         written.put(number, sums);
-        return openDirect(segment);
-    }
-
-    private static Optional<FileChannel> openDirect(Path segment) throws IOException {
-        FileChannel direct = null;
-        try {
-            direct =
-                    FileChannel.open(
-                            segment,
-                            StandardOpenOption.READ,
-                            StandardOpenOption.WRITE,
-                            ExtendedOpenOption.DIRECT);
-            // Fails where blocks are larger than a page. A write that failed would end the process.
-            direct.read(PROBE.duplicate(), 0);
-            return Optional.of(direct);
-        } catch (IOException | UnsupportedOperationException e) {
-            LOG.debug("{} is written through the page cache: {}", segment, e.toString());
-            if (direct != null) {
-                direct.close();
-            }
-            return Optional.empty();
-        }
+        return DurableFiles.openUncached(segment);
     }
 
     /** See {@link io.mirach.raft.LogSegment#isKnownToHave}. */

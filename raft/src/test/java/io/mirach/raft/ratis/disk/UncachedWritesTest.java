@@ -28,14 +28,13 @@ class UncachedWritesTest {
     @TempDir Path root;
     private Path directory;
     private UncachedWrites allowed;
-    private boolean leads;
     private long applied = -1;
     private final Random random = new Random(5);
 
     @BeforeEach
     void allow() throws IOException {
         directory = Files.createDirectories(root.resolve("own/group/current"));
-        allowed = UncachedWrites.allow(directory, () -> leads, () -> applied);
+        allowed = UncachedWrites.allow(directory, () -> applied);
     }
 
     @AfterEach
@@ -94,7 +93,7 @@ class UncachedWritesTest {
     }
 
     @Test
-    void aFollowersSegmentIsNotInThePageCache() throws IOException {
+    void aSegmentIsNotInThePageCache() throws IOException {
         assumeTrue(
                 List.of("ext4", "xfs").contains(Files.getFileStore(root).type()),
                 "needs ext4 or XFS");
@@ -104,14 +103,6 @@ class UncachedWritesTest {
             assertThat(file.map(FileChannel.MapMode.READ_ONLY, 2 * PAGE, PAGE).isLoaded())
                     .isFalse();
         }
-    }
-
-    @Test
-    void aLeaderWritesThroughTheCache() throws IOException {
-        leads = true;
-        Path file = Files.createFile(file(directory, 0));
-
-        assertThat(UncachedWrites.open(file, SectorSums.ofZeroes())).isEmpty();
     }
 
     @Test
@@ -167,7 +158,6 @@ class UncachedWritesTest {
         assertThat(isKnown(1, OFFSET, data(1))).isTrue();
 
         ByteBuffer cutOff = data(2);
-        leads = true;
         write(2);
         assertThat(isKnown(2, OFFSET, cutOff)).isFalse();
     }

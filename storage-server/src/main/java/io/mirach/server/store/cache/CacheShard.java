@@ -1,9 +1,9 @@
 package io.mirach.server.store.cache;
 
 import io.mirach.model.Block;
+import io.mirach.server.store.format.LoggedBlock;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
-import java.util.function.BooleanSupplier;
 
 /**
  * A hash table of blocks that takes no heap. When it is full, a hand goes round its cells and takes
@@ -11,7 +11,7 @@ import java.util.function.BooleanSupplier;
  *
  * <pre>
  * per cell: i32 first cell of a bucket
- * per cell: u64 owner, u64 block, i32 next cell of its bucket or of the free ones, u32 CRC32C,
+ * per cell: u64 owner, u64 block, u64 segment, u32 offset, i32 next cell of its bucket,
  *           u8 read again
  * per cell: 4096 bytes of data
  * </pre>
@@ -19,10 +19,11 @@ import java.util.function.BooleanSupplier;
 final class CacheShard {
     private static final int OWNER = 0;
     private static final int BLOCK = 8;
-    private static final int NEXT = 16;
-    private static final int CRC = 20;
-    private static final int READ_AGAIN = 24;
-    private static final int HEADER_BYTES = 32;
+    private static final int SEGMENT = 16;
+    private static final int OFFSET = 24;
+    private static final int NEXT = 28;
+    private static final int READ_AGAIN = 32;
+    private static final int HEADER_BYTES = 40;
     private static final int NONE = -1;
     // Bounds the time under the lock when all blocks are in demand.
     private static final int MAX_SPARED = 64;
@@ -34,7 +35,6 @@ final class CacheShard {
     // All below under this. Null before the first block, and once it is closed.
     private ByteBuffer memory;
     private int touchedCells;
-    private int firstFree = NONE;
     private int hand;
     private boolean closed;
 
@@ -75,30 +75,39 @@ final class CacheShard {
         return link;
     }
 
-    /**
-     * Copies a block, unverified, to be the k-th of {@code into} and of {@code crcs}.
-     *
-     * @return false if it is not here
-     */
-    synchronized boolean get(long owner, long block, ByteBuf into, int[] crcs, int k) {
-        int cell = memory == null ? NONE : memory.getInt(link(owner, block));
-        if (cell == NONE) {
-            return false;
-        }
-        memory.put(header(cell) + READ_AGAIN, (byte) 1);
-        crcs[k] = memory.getInt(header(cell) + CRC);
-        into.setBytes(k * Block.BYTES, data(cell));
-        return true;
+    private int cell(long owner, long block) {
+        return memory == null ? NONE : memory.getInt(link(owner, block));
+    }
+
+    private boolean isAt(int cell, LoggedBlock place) {
+        return cell != NONE
+                && memory.getLong(header(cell) + SEGMENT) == place.segment()
+                && memory.getInt(header(cell) + OFFSET) == (int) place.offset();
+    }
+
+    private void setPlace(int cell, LoggedBlock place) {
+        memory.putLong(header(cell) + SEGMENT, place.segment())
+                .putInt(header(cell) + OFFSET, (int) place.offset());
     }
 
     /**
-     * Keeps a copy of 4096 bytes of {@code from}.
+     * Copies a block, unverified, to an index of {@code into}.
      *
-     * @param isCurrent asked under the lock, so that no {@link #remove} comes in between
+     * @return false if it is not here, or is that of another place
      */
-    synchronized void put(
-            long owner, long block, int crc, ByteBuf from, int index, BooleanSupplier isCurrent) {
-        if (closed || !isCurrent.getAsBoolean()) {
+    synchronized boolean get(long owner, long block, LoggedBlock place, ByteBuf into, int index) {
+        int cell = cell(owner, block);
+        if (!isAt(cell, place)) {
+            return false;
+        }
+        memory.put(header(cell) + READ_AGAIN, (byte) 1);
+        into.setBytes(index, data(cell));
+        return true;
+    }
+
+    /** Keeps a copy of 4096 bytes of {@code from}. */
+    synchronized void put(long owner, long block, LoggedBlock place, ByteBuf from, int index) {
+        if (closed) {
             return;
         }
         if (memory == null) {
@@ -107,46 +116,48 @@ final class CacheShard {
                 memory.putInt(i * Integer.BYTES, NONE);
             }
         }
-        remove(owner, block);
-        int cell = takeCell();
-        int header = header(cell);
-        int bucket = bucket(owner, block);
+        int cell = cell(owner, block);
+        if (cell == NONE) {
+            cell = takeCell();
+            int bucket = bucket(owner, block);
+            memory.putLong(header(cell) + OWNER, owner)
+                    .putLong(header(cell) + BLOCK, block)
+                    .put(header(cell) + READ_AGAIN, (byte) 0)
+                    .putInt(header(cell) + NEXT, memory.getInt(bucket))
+                    .putInt(bucket, cell);
+        }
         from.getBytes(index, data(cell));
-        memory.putLong(header + OWNER, owner)
-                .putLong(header + BLOCK, block)
-                .putInt(header + CRC, crc)
-                .put(header + READ_AGAIN, (byte) 0)
-                .putInt(header + NEXT, memory.getInt(bucket))
-                .putInt(bucket, cell);
+        setPlace(cell, place);
+    }
+
+    /** The same if the block is here already, of any place. */
+    synchronized void replace(long owner, long block, LoggedBlock place, ByteBuf from, int index) {
+        if (cell(owner, block) != NONE) {
+            put(owner, block, place, from, index);
+        }
+    }
+
+    synchronized void move(long owner, long block, LoggedBlock from, LoggedBlock to) {
+        int cell = cell(owner, block);
+        if (isAt(cell, from)) {
+            setPlace(cell, to);
+        }
     }
 
     private int takeCell() {
-        if (firstFree == NONE && touchedCells < cells) {
+        if (touchedCells < cells) {
             return touchedCells++;
         }
-        for (int spared = 0; firstFree == NONE; spared++) {
-            int header = header(hand);
+        for (int spared = 0; ; spared++) {
+            int cell = hand;
+            int header = header(cell);
             hand = (hand + 1) % cells;
             if (memory.get(header + READ_AGAIN) == 0 || spared >= MAX_SPARED) {
-                remove(memory.getLong(header + OWNER), memory.getLong(header + BLOCK));
+                int link = link(memory.getLong(header + OWNER), memory.getLong(header + BLOCK));
+                memory.putInt(link, memory.getInt(header + NEXT));
+                return cell;
             }
             memory.put(header + READ_AGAIN, (byte) 0);
-        }
-        int cell = firstFree;
-        firstFree = memory.getInt(header(cell) + NEXT);
-        return cell;
-    }
-
-    synchronized void remove(long owner, long block) {
-        if (memory == null) {
-            return;
-        }
-        int link = link(owner, block);
-        int cell = memory.getInt(link);
-        if (cell != NONE) {
-            int next = header(cell) + NEXT;
-            memory.putInt(link, memory.getInt(next)).putInt(next, firstFree);
-            firstFree = cell;
         }
     }
 

@@ -2,19 +2,15 @@ package io.mirach.server.store.cache;
 
 import io.mirach.model.Block;
 import io.mirach.protocol.Checksum;
+import io.mirach.server.store.format.LoggedBlock;
 import io.netty.buffer.ByteBuf;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * One store's blocks in the {@link ReadCache}, by layer and number, as RocksDB has them now.
- *
- * <p>A block leaves before a commit changes it. A reader takes a {@link #token} before it looks at
- * anything. It finds and adds blocks only while no block of the store has changed since. So all
- * that it finds is of one moment, and a slow reader adds nothing that is outdated.
- *
- * <p>Any thread reads; only who holds the batch tells of changes.
+ * One store's blocks in the {@link ReadCache}. Each is kept with its place in a segment, and found
+ * only by who names that place. What lies there never changes, so no write has to take anything
+ * out, and no reader can add anything that is outdated. Buffers are borrowed. Thread-safe.
  */
 public final class CachedBlocks {
     // A backup of many snapshots must not fill the heap.
@@ -23,73 +19,53 @@ public final class CachedBlocks {
     private final ReadCache cache;
     // By layer. Blocks whose owner is not here are never found again, and so give way to others.
     private final Map<Long, Long> owners = new ConcurrentHashMap<>();
-    // Odd while a batch changes blocks.
-    private final AtomicLong version = new AtomicLong();
 
     public CachedBlocks(ReadCache cache) {
         this.cache = cache;
     }
 
-    public long token() {
-        return version.get();
-    }
-
-    /** Whether nothing has changed since a token was taken, and no change is under way. */
-    public boolean holds(long token) {
-        return token % 2 == 0 && version.get() == token;
-    }
-
     /**
-     * Copies a block to be the k-th of {@code into}, which is borrowed, and of {@code crcs}.
+     * Copies a block to an index of {@code into}.
      *
-     * @return false unless it is here and intact; both may be changed nevertheless
+     * @return false unless it is here and intact; the buffer may be changed nevertheless
      */
-    public boolean get(long layer, long block, ByteBuf into, int[] crcs, int k, long token) {
+    public boolean get(long layer, long block, LoggedBlock place, ByteBuf into, int index) {
         Long owner = owners.get(layer);
         return owner != null
-                && cache.shard(owner, block).get(owner, block, into, crcs, k)
-                && holds(token)
-                && Checksum.of(into, k * Block.BYTES, Block.BYTES) == crcs[k];
+                && cache.shard(owner, block).get(owner, block, place, into, index)
+                && Checksum.of(into, index, Block.BYTES) == place.crc();
     }
 
-    /** Keeps a verified block: 4096 bytes of {@code data}, which is borrowed, from an index. */
-    public void offer(long layer, long block, int crc, ByteBuf data, int index, long token) {
-        if (!cache.isOn() || !holds(token)) {
+    /** Keeps a block that was read: 4096 bytes of {@code data} from an index. */
+    public void offer(long layer, long block, LoggedBlock place, ByteBuf data, int index) {
+        if (!cache.isOn()) {
             return;
         }
         if (owners.size() > MAX_LAYERS) {
-            owners.clear();
+            clear();
         }
         long owner = owners.computeIfAbsent(layer, key -> cache.newOwner());
-        cache.shard(owner, block).put(owner, block, crc, data, index, () -> holds(token));
+        cache.shard(owner, block).put(owner, block, place, data, index);
     }
 
-    /** The batch under way changes a block. */
-    public void changing(long layer, long block) {
-        begin();
+    /** A block was written. It is kept only if what it replaces was: followers keep none. */
+    public void written(long layer, long block, LoggedBlock place, ByteBuf data, int index) {
         Long owner = owners.get(layer);
         if (owner != null) {
-            cache.shard(owner, block).remove(owner, block);
+            cache.shard(owner, block).replace(owner, block, place, data, index);
         }
     }
 
-    /** The batch under way deletes a layer. */
-    public void deleting(long layer) {
-        begin();
-        owners.remove(layer);
-    }
-
-    /** The batch under way changes what readers see: no token holds until its end. */
-    public void begin() {
-        if (version.get() % 2 == 0) {
-            version.incrementAndGet();
+    /** A block lies elsewhere, with the same content. */
+    public void moved(long layer, long block, LoggedBlock from, LoggedBlock to) {
+        Long owner = owners.get(layer);
+        if (owner != null) {
+            cache.shard(owner, block).move(owner, block, from, to);
         }
     }
 
-    /** The batch is committed, or given up. */
-    public void end() {
-        if (version.get() % 2 != 0) {
-            version.incrementAndGet();
-        }
+    /** Forgets all: the numbers of segments may be used again. */
+    public void clear() {
+        owners.clear();
     }
 }

@@ -1,2 +1,2 @@
-/** Blocks that were read lately, in native memory, so that the next read needs no RocksDB. */
+/** Blocks that were read lately, in native memory, and the rule for records that are in memory. */
 package io.mirach.server.store.cache;

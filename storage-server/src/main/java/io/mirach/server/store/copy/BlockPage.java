@@ -5,7 +5,6 @@ import io.mirach.model.LayerId;
 import io.mirach.protocol.Checksum;
 import io.mirach.server.store.copy.CopyMessages.Asked;
 import io.mirach.server.store.failure.DamagedBlockException;
-import io.mirach.server.store.failure.SegmentGoneException;
 import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.format.Bitmap;
 import io.mirach.server.store.format.BlockValue;
@@ -15,11 +14,12 @@ import io.mirach.server.store.format.LoggedBlock;
 import io.mirach.server.store.format.LoggedStripe;
 import io.mirach.server.store.segment.KeptSegments;
 import io.mirach.server.store.segment.LoggedStripes;
+import io.mirach.server.store.segment.PlacedBlock;
+import io.mirach.server.store.segment.PlacedRead;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
-import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -32,8 +32,8 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
 /**
- * Reads and verifies the blocks of one page: a run in a segment by one read straight into the page,
- * and an extent's values in RocksDB by one call.
+ * Reads and verifies the blocks of one page: of each extent, those in segments by one batch, and
+ * the values in RocksDB by one call.
  */
 final class BlockPage {
     // Index and bitmap of an extent of the default size.
@@ -97,10 +97,10 @@ final class BlockPage {
         long[] blocks = brought.stream().mapToLong(bit -> first + bit).toArray();
         LoggedBlock[] places = places(layer, blocks);
         int[] crcs = new int[blocks.length];
-        readRuns(layer, blocks, places, page, crcs);
+        readPlaced(layer, blocks, places, page, crcs);
         readValues(layer, blocks, places, page, crcs);
         for (int k = 0; k < blocks.length; k++) {
-            if (Checksum.of(page, indexOf(page, k), Block.BYTES) != crcs[k]) {
+            if (places[k] == null && Checksum.of(page, indexOf(page, k), Block.BYTES) != crcs[k]) {
                 throw new DamagedBlockException(layer, blocks[k], "is not intact");
             }
             description.writeInt(crcs[k]);
@@ -125,30 +125,16 @@ final class BlockPage {
         return places;
     }
 
-    private void readRuns(
+    private void readPlaced(
             LayerId layer, long[] blocks, LoggedBlock[] places, ByteBuf page, int[] crcs) {
-        for (int k = 0; k < blocks.length; ) {
-            if (places[k] == null) {
-                k++;
-                continue;
-            }
-            int end = k + 1;
-            while (end < blocks.length && places[k].isFollowedBy(places[end], end - k)) {
-                end++;
-            }
-            try {
-                boolean whole = segments.read(places[k], end - k, page, indexOf(page, k));
-                for (; k < end; k++) {
-                    // One by one, to name the block that needs repair.
-                    if (!whole && !segments.read(places[k], 1, page, indexOf(page, k))) {
-                        throw new DamagedBlockException(layer, blocks[k], "cannot be read");
-                    }
-                    crcs[k] = places[k].crc();
-                }
-            } catch (NoSuchFileException e) {
-                throw new SegmentGoneException(layer, blocks[k]);
+        List<PlacedBlock> placed = new ArrayList<>();
+        for (int k = 0; k < blocks.length; k++) {
+            if (places[k] != null) {
+                placed.add(new PlacedBlock(layer, blocks[k], places[k], indexOf(page, k)));
+                crcs[k] = places[k].crc();
             }
         }
+        PlacedRead.now(segments, placed, page);
     }
 
     private void readValues(

@@ -57,7 +57,7 @@ public final class CopySource implements AutoCloseable {
         ByteBuf in = CopyMessages.verified(request);
         this.family = family;
         this.segments = segments;
-        this.opened = family.hold(segments::highest);
+        this.opened = family.hold(segments::soFar);
         try {
             this.opening =
                     reading(
@@ -143,7 +143,7 @@ public final class CopySource implements AutoCloseable {
      * @throws DamagedBlockException if a block is not intact here
      */
     public ByteBuf answer(byte[] request, ByteBufAllocator allocator) {
-        Snapshot state = isLast() ? opened : family.hold(segments::highest);
+        Snapshot state = isLast() ? opened : family.hold(segments::soFar);
         try {
             return reading(
                     state, (db, handle, options) -> page(db, handle, options, request, allocator));

@@ -46,7 +46,7 @@ public final class StateExport implements AutoCloseable {
     public StateExport(ColumnFamily family, KeptSegments segments) {
         this.family = family;
         this.segments = segments;
-        this.snapshot = family.hold(segments::highest);
+        this.snapshot = family.hold(segments::soFar);
         try {
             this.position =
                     reading(

@@ -25,6 +25,8 @@ import java.util.Arrays;
  *   123 u64 layer, u64 stripe          {@link LoggedStripe}; this replica's own, not replicated
  *   124 u64 segment, u32 offset        blocks that lie in the Raft log: u64 layer, u64 first block,
  *                                      u32 blocks; this replica's own, not replicated
+ *   124 u64 segment, u32 0, u64 layer, the same of a stripe that took places over from another
+ *       u64 stripe                     layer; from level 4 on
  *   125                                by builds between releases, see {@code ChunkStores.chunkStore}
  *   126                                {@code ImportRecord}; this replica's own, not replicated
  *   127 u64 layer                      space still to be freed; this replica's own, not replicated
@@ -117,6 +119,15 @@ public final class ChunkKeys {
 
     public static byte[] loggedRun(long segment, long offset) {
         return record(LOGGED_RUN, 12).putLong(segment).putInt((int) offset).array();
+    }
+
+    public static byte[] sharedRun(long segment, long layer, long stripe) {
+        return record(LOGGED_RUN, 28)
+                .putLong(segment)
+                .putInt(0)
+                .putLong(layer)
+                .putLong(stripe)
+                .array();
     }
 
     public static byte[] copying() {

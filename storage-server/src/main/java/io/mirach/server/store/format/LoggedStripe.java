@@ -69,6 +69,23 @@ public final class LoggedStripe {
         return stripe;
     }
 
+    /** Where a block lies by the record of its stripe; null if it does not lie in the log. */
+    public static LoggedBlock place(byte[] record, long block) {
+        ByteBuffer in = ByteBuffer.wrap(record);
+        int wanted = (int) (block % BLOCKS);
+        for (int at = 0; at < record.length; at += RUN_BYTES + record[at + 1] * Integer.BYTES) {
+            int inRun = wanted - record[at];
+            if (inRun >= 0 && inRun < record[at + 1]) {
+                return new LoggedBlock(
+                        in.getInt(at + RUN_BYTES + inRun * Integer.BYTES),
+                        in.getLong(at + 2),
+                        Integer.toUnsignedLong(in.getInt(at + 2 + Long.BYTES))
+                                + (long) inRun * Block.BYTES);
+            }
+        }
+        return null;
+    }
+
     /** Blocks that lie one behind the other in a segment. */
     public interface RunVisitor {
         void run(long segment, int blocks);

@@ -211,7 +211,6 @@ public final class DeletedBlocks implements AutoCloseable {
             family.compact(ranges);
         }
         moving.addAll(layers);
-        segments.beginAll();
         moveSome();
         return true;
     }

@@ -29,22 +29,21 @@ final class BlockLayers {
     private final int blocksPerExtent;
     private final long extent;
     private final int firstInExtent;
+    private final int blockCount;
     private final CachedExtents extents;
     private final long cacheToken;
     private final SealedViews views;
     private final long viewToken;
 
-    BlockLayers(
-            List<LayerId> chain,
-            int blocksPerExtent,
-            long firstBlock,
-            CachedExtents extents,
-            long cacheToken,
-            SealedViews views) {
-        this.chain = chain;
-        this.blocksPerExtent = blocksPerExtent;
-        this.extent = firstBlock / blocksPerExtent;
-        this.firstInExtent = (int) (firstBlock % blocksPerExtent);
+    /**
+     * @param run through several layers
+     */
+    BlockLayers(BlockRun run, CachedExtents extents, long cacheToken, SealedViews views) {
+        this.chain = run.chain();
+        this.blocksPerExtent = run.blocksPerExtent();
+        this.extent = run.firstBlock() / blocksPerExtent;
+        this.firstInExtent = (int) (run.firstBlock() % blocksPerExtent);
+        this.blockCount = run.blockCount();
         this.extents = extents;
         this.cacheToken = cacheToken;
         this.views = views;
@@ -52,30 +51,30 @@ final class BlockLayers {
     }
 
     /** The layer that has each block, or {@link #HOLE}. */
-    long[] locate(int blockCount, Stored stored) throws RocksDBException {
+    long[] locate(Stored stored) throws RocksDBException {
         ExtentRecord newest = newest(stored);
-        return layers(blockCount, newest, decides(newest, blockCount) ? null : older(stored));
+        return layers(newest, decides(newest) ? null : older(stored));
     }
 
     /** The same by what is remembered; null if that is not enough. */
-    long[] remembered(int blockCount) {
+    long[] remembered() {
         ExtentRecord newest = extents.get(chain.get(0).value(), extent, cacheToken);
         if (newest == null) {
             return null;
         }
-        if (decides(newest, blockCount)) {
-            return layers(blockCount, newest, null);
+        if (decides(newest)) {
+            return layers(newest, null);
         }
         return views.find(chain, extent, viewToken)
-                .map(older -> layers(blockCount, newest, older))
+                .map(older -> layers(newest, older))
                 .orElse(null);
     }
 
     /** Whether no older layer shows through. */
-    private boolean decides(ExtentRecord newest, int blockCount) {
+    private boolean decides(ExtentRecord newest) {
         for (int bit = firstInExtent; bit < firstInExtent + blockCount; bit++) {
             if (!newest.isPresent(bit) && !newest.isZero(bit)) {
-                return chain.size() == 1;
+                return false;
             }
         }
         return true;
@@ -84,7 +83,7 @@ final class BlockLayers {
     /**
      * @param older null if the newest layer decides
      */
-    private long[] layers(int blockCount, ExtentRecord newest, SealedViews.View older) {
+    private long[] layers(ExtentRecord newest, SealedViews.View older) {
         long[] layers = new long[blockCount];
         for (int i = 0; i < blockCount; i++) {
             int bit = firstInExtent + i;

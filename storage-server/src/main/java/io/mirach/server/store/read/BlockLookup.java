@@ -1,253 +1,140 @@
 package io.mirach.server.store.read;
 
 import io.mirach.model.LayerId;
+import io.mirach.server.store.cache.RecordVersion;
 import io.mirach.server.store.failure.DamagedBlockException;
+import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.format.BlockValue;
 import io.mirach.server.store.format.ChunkKeys;
 import io.mirach.server.store.format.LoggedBlock;
 import io.mirach.server.store.format.LoggedStripe;
+import io.mirach.server.store.read.BlockLayers.Stored;
 import io.mirach.server.store.segment.LoggedStripes;
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufAllocator;
-import java.nio.ByteBuffer;
-import java.util.ArrayList;
-import java.util.BitSet;
-import java.util.Iterator;
-import java.util.List;
-import java.util.function.ObjLongConsumer;
-import org.rocksdb.ByteBufferGetStatus;
-import org.rocksdb.ColumnFamilyHandle;
-import org.rocksdb.ReadOptions;
-import org.rocksdb.RocksDB;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
-import org.rocksdb.Status;
 
 /**
- * Asks RocksDB for the blocks of one read: for their places in the log, and for the values of those
- * that have none. What it finds is of one moment.
+ * Finds the blocks of one read, as they are at one moment: the layer of each, then its place in a
+ * segment, and a value only if it has no place. To be made before the read takes its snapshot.
  */
 final class BlockLookup {
-    private static final int STRIPE_BYTES =
-            ChunkKeys.LOGGED_STRIPE_KEY_BYTES + LoggedStripe.MAX_BYTES;
+    private static final byte[] NO_PLACES = {};
 
-    /**
-     * What RocksDB answered for one block.
-     *
-     * @param place where the block lies in the log; null if it has a value, or is not found
-     */
-    record Found(Status.Code code, int sizeBytes, String detail, LoggedBlock place) {
-        static Found inLog(LoggedBlock place) {
-            return new Found(Status.Code.Ok, 0, "", place);
-        }
-    }
+    final BlockRun run;
+    // By block of the run. One with neither a place nor a value is a hole.
+    final @Nullable LoggedBlock[] places;
+    final byte[] @Nullable [] values;
+    private long[] layers;
 
-    private final RocksDB db;
-    private final ColumnFamilyHandle handle;
-    private final ReadOptions options;
-    private final long firstBlock;
-    private final long[] layers;
-    private final int[] wanted;
-    private final ObjLongConsumer<LoggedStripe> seen;
+    private final LoggedStripes stripes;
+    private final RecordVersion version;
+    private final long token;
+    // A chain of one layer needs no extent records: what it does not have is a hole.
+    private final @Nullable BlockLayers search;
 
-    /**
-     * @param layers of the blocks from {@code firstBlock} on
-     * @param wanted indexes of those that are no holes, ascending
-     * @param seen is told of the stripes with places that were read, and their numbers
-     */
     BlockLookup(
-            RocksDB db,
-            ColumnFamilyHandle handle,
-            ReadOptions options,
-            long firstBlock,
-            long[] layers,
-            int[] wanted,
-            ObjLongConsumer<LoggedStripe> seen) {
-        this.db = db;
-        this.handle = handle;
-        this.options = options;
-        this.firstBlock = firstBlock;
-        this.layers = layers;
-        this.wanted = wanted;
-        this.seen = seen;
+            BlockRun run,
+            RecordVersion version,
+            CachedExtents extents,
+            SealedViews views,
+            LoggedStripes stripes) {
+        this.run = run;
+        this.stripes = stripes;
+        this.version = version;
+        this.token = version.token();
+        this.search = run.chain().size() == 1 ? null : new BlockLayers(run, extents, token, views);
+        this.places = new LoggedBlock[run.blockCount()];
+        this.values = new byte[run.blockCount()][];
+        this.layers = new long[run.blockCount()];
+        Arrays.fill(layers, run.chain().get(0).value());
     }
 
-    private long layer(int k) {
-        return layers[wanted[k]];
+    LayerId layer(int i) {
+        return new LayerId(layers[i]);
     }
 
-    private long block(int k) {
-        return firstBlock + wanted[k];
+    long block(int i) {
+        return run.firstBlock() + i;
+    }
+
+    /** Returns false unless the records in memory give each block a place, or no layer. */
+    boolean inMemory() {
+        long[] found = search == null ? layers : search.remembered();
+        if (found == null) {
+            return false;
+        }
+        layers = found;
+        for (int i = 0; i < layers.length; i++) {
+            if (layers[i] != BlockLayers.HOLE) {
+                byte[] record = stripes.remembered(layers[i], LoggedStripe.number(block(i)));
+                places[i] = record == null ? null : LoggedStripe.place(record, block(i));
+                if (places[i] == null) {
+                    return false;
+                }
+            }
+        }
+        return version.holds(token);
     }
 
     /**
-     * One answer for each wanted block.
-     *
-     * @param values gets the k-th one's value at k times {@link BlockValue#BYTES}
+     * @throws DamagedBlockException if a value is not intact, or is missing
      */
-    List<Found> find(ByteBuf values) throws RocksDBException {
-        ByteBuf keys = values.alloc().directBuffer(wanted.length * ChunkKeys.BLOCK_KEY_BYTES);
-        try {
-            for (int k = 0; k < wanted.length; k++) {
-                keys.writeLong(layer(k)).writeLong(block(k));
+    void in(Stored snapshot) throws RocksDBException {
+        if (search != null) {
+            layers = search.locate(snapshot);
+        }
+        byte[] record = NO_PLACES;
+        for (int i = 0; i < layers.length; i++) {
+            places[i] = null;
+            if (layers[i] == BlockLayers.HOLE) {
+                continue;
             }
-            Found only = wanted.length == 1 ? findOne(keys, values) : null;
-            return only == null ? findAll(keys, values) : List.of(only);
-        } finally {
-            keys.release();
+            if (i == 0 || layers[i] != layers[i - 1] || block(i) % LoggedStripe.BLOCKS == 0) {
+                record = stripe(layers[i], LoggedStripe.number(block(i)), snapshot);
+            }
+            places[i] = LoggedStripe.place(record, block(i));
+            if (places[i] == null) {
+                values[i] = value(i, snapshot);
+            }
         }
     }
 
-    /**
-     * The commonest read; a multi-get of one block costs a quarter more.
-     *
-     * @return null if it is a hole, or got a value between the two looks
-     */
-    private Found findOne(ByteBuf key, ByteBuf value) throws RocksDBException {
+    private byte[] stripe(long layer, long number, Stored snapshot) throws RocksDBException {
+        byte[] record = stripes.remembered(layer, number);
+        if (record == null || !version.holds(token)) {
+            byte[] stored = snapshot.get(ChunkKeys.loggedStripe(layer, number));
+            record = stored == null ? NO_PLACES : stored;
+            stripes.offer(layer, number, record, token);
+        }
+        return record;
+    }
+
+    /** Null for a hole. */
+    private byte @Nullable [] value(int i, Stored snapshot) throws RocksDBException {
+        byte[] value;
         try {
-            int size =
-                    db.get(handle, options, key.nioBuffer(), value.nioBuffer(0, BlockValue.BYTES));
-            if (size != RocksDB.NOT_FOUND) {
-                return new Found(Status.Code.Ok, size, "", null);
-            }
+            value = snapshot.get(ChunkKeys.block(layers[i], block(i)));
         } catch (RocksDBException e) {
-            if (e.getStatus() == null) {
-                throw e;
+            if (StoreException.isUnreadable(e)) {
+                throw damaged(i, "is damaged on disk: " + e.getMessage());
             }
-            return new Found(e.getStatus().getCode(), 0, e.getMessage(), null);
+            throw e;
         }
-        long number = LoggedStripe.number(block(0));
-        LoggedStripe stripe = LoggedStripes.read(db, handle, options, layer(0), number);
-        LoggedBlock place = stripe.place(block(0));
-        if (place == null) {
+        if (value == null && search != null) {
+            throw damaged(i, "is lost");
+        }
+        if (value == null || BlockValue.isMarker(value)) {
             return null;
         }
-        seen.accept(stripe, number);
-        return Found.inLog(place);
+        if (!BlockValue.isIntact(value)) {
+            boolean isMarked = value.length > 0 && value[0] == BlockValue.DAMAGED;
+            throw damaged(i, isMarked ? "is marked as damaged" : "fails its checksum");
+        }
+        return value;
     }
 
-    /**
-     * First the places alone: one record has those of 32 blocks, while each value that is not there
-     * costs a search. Then places and values together, until a value was asked for wherever a place
-     * is missing.
-     */
-    private List<Found> findAll(ByteBuf keys, ByteBuf values) throws RocksDBException {
-        Stripes stripes = new Stripes(keys.alloc());
-        try {
-            BitSet asked = new BitSet(wanted.length);
-            // A single block was just seen to have no place.
-            asked.set(0, wanted.length == 1);
-            List<ByteBufferGetStatus> got;
-            do {
-                got = get(asked, keys, values, stripes);
-            } while (stripes.addUnplaced(asked));
-            List<Found> found = new ArrayList<>(wanted.length);
-            Iterator<ByteBufferGetStatus> answers = got.iterator();
-            for (int k = 0; k < wanted.length; k++) {
-                found.add(
-                        asked.get(k)
-                                ? found(k, answers.next(), stripes.place(k))
-                                : Found.inLog(stripes.place(k)));
-            }
-            return found;
-        } finally {
-            stripes.release();
-        }
-    }
-
-    /** Reads all stripes, and the values that are asked for; returns what became of the latter. */
-    private List<ByteBufferGetStatus> get(
-            BitSet asked, ByteBuf keys, ByteBuf values, Stripes stripes) throws RocksDBException {
-        int count = asked.cardinality();
-        List<ByteBuffer> keyParts = new ArrayList<>(count + stripes.count);
-        List<ByteBuffer> valueParts = new ArrayList<>(count + stripes.count);
-        for (int k = asked.nextSetBit(0); k >= 0; k = asked.nextSetBit(k + 1)) {
-            keyParts.add(keys.nioBuffer(k * ChunkKeys.BLOCK_KEY_BYTES, ChunkKeys.BLOCK_KEY_BYTES));
-            valueParts.add(values.nioBuffer(k * BlockValue.BYTES, BlockValue.BYTES));
-        }
-        stripes.ask(keyParts, valueParts);
-        List<ByteBufferGetStatus> got =
-                db.multiGetByteBuffers(options, List.of(handle), keyParts, valueParts);
-        stripes.answered(got.subList(count, got.size()));
-        return got.subList(0, count);
-    }
-
-    private Found found(int k, ByteBufferGetStatus got, LoggedBlock place) {
-        Status.Code code = got.status.getCode();
-        if (place == null) {
-            return new Found(code, got.requiredSize, got.status.getState(), null);
-        }
-        if (code != Status.Code.NotFound) {
-            throw new DamagedBlockException(new LayerId(layer(k)), block(k), "is stored twice");
-        }
-        return Found.inLog(place);
-    }
-
-    /** The records of the stripes that the wanted blocks are in. */
-    private final class Stripes {
-        private final int[] indexes = new int[wanted.length];
-        private final long[] layerOf = new long[wanted.length];
-        private final long[] numbers = new long[wanted.length];
-        private int count;
-        // For each, its key and room for its record.
-        private final ByteBuf parts;
-        private final LoggedStripe[] stripes;
-
-        Stripes(ByteBufAllocator allocator) {
-            for (int k = 0; k < wanted.length; k++) {
-                long number = LoggedStripe.number(block(k));
-                if (count == 0 || layerOf[count - 1] != layer(k) || numbers[count - 1] != number) {
-                    layerOf[count] = layer(k);
-                    numbers[count++] = number;
-                }
-                indexes[k] = count - 1;
-            }
-            stripes = new LoggedStripe[count];
-            parts = allocator.directBuffer(count * STRIPE_BYTES);
-        }
-
-        void ask(List<ByteBuffer> keys, List<ByteBuffer> values) {
-            for (int i = 0; i < count; i++) {
-                byte[] key = ChunkKeys.loggedStripe(layerOf[i], numbers[i]);
-                parts.setBytes(i * STRIPE_BYTES, key);
-                keys.add(parts.nioBuffer(i * STRIPE_BYTES, key.length));
-                values.add(parts.nioBuffer(i * STRIPE_BYTES + key.length, LoggedStripe.MAX_BYTES));
-            }
-        }
-
-        void answered(List<ByteBufferGetStatus> got) throws RocksDBException {
-            for (int i = 0; i < count; i++) {
-                Status status = got.get(i).status;
-                stripes[i] =
-                        switch (status.getCode()) {
-                            case Ok -> LoggedStripe.decode(numbers[i], got.get(i).value);
-                            case NotFound -> null;
-                            default -> throw new RocksDBException(status);
-                        };
-                if (stripes[i] != null) {
-                    seen.accept(stripes[i], numbers[i]);
-                }
-            }
-        }
-
-        /** Where the k-th wanted block lies in the log; null if it does not. */
-        LoggedBlock place(int k) {
-            LoggedStripe stripe = stripes[indexes[k]];
-            return stripe == null ? null : stripe.place(block(k));
-        }
-
-        /** Adds the wanted blocks that have no place; returns whether any is new. */
-        boolean addUnplaced(BitSet blocks) {
-            int before = blocks.cardinality();
-            for (int k = 0; k < wanted.length; k++) {
-                if (place(k) == null) {
-                    blocks.set(k);
-                }
-            }
-            return blocks.cardinality() > before;
-        }
-
-        void release() {
-            parts.release();
-        }
+    private DamagedBlockException damaged(int i, String how) {
+        return new DamagedBlockException(layer(i), block(i), how);
     }
 }

@@ -7,7 +7,6 @@ import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.format.BlockValue;
 import io.mirach.server.store.format.ChunkKeys;
 import io.mirach.server.store.format.LoggedBlock;
-import io.mirach.server.store.format.LoggedStripe;
 import io.mirach.server.store.rocks.ColumnFamily;
 import io.mirach.server.store.segment.KeptSegments;
 import io.mirach.server.store.segment.LoggedStripes;
@@ -41,22 +40,21 @@ public final class PatchReader implements AutoCloseable {
     }
 
     /**
-     * Reads one block of one layer, in whatever state it is, to patch it. Uncommitted changes are
-     * not seen.
+     * Reads one block of one layer, in whatever state it is, to patch it. Uncommitted places are
+     * seen, uncommitted values are not.
      *
      * @param into borrowed; gets 4096 bytes from its index 0 on, unless the block is lost
      */
     public StoredBlock read(LayerId layer, long block, ByteBuf into) {
+        LoggedBlock place = stripes.place(layer.value(), block);
+        if (place != null) {
+            return readLogged(place, into);
+        }
         ChunkKeys.block(key, layer.value(), block);
         value.clear();
         int size = family.call("get", this::readValue);
         if (size == UNREADABLE) {
             return StoredBlock.DAMAGED;
-        }
-        if (size == RocksDB.NOT_FOUND) {
-            LoggedBlock place =
-                    stripes.stored(layer.value(), LoggedStripe.number(block)).place(block);
-            return place == null ? StoredBlock.LOST : readLogged(place, into);
         }
         if (size != BlockValue.BYTES) {
             return StoredBlock.LOST;

@@ -24,17 +24,12 @@ import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 
-/**
- * Reads the tables, extents and windows of a placement group. Scans do not see {@link
- * RecentWrites}. Thread-safe; blocks on the disk.
- */
+/** Reads the tables, extents and windows of a placement group. Thread-safe; blocks on the disk. */
 public final class RecordReader {
     private final ColumnFamily family;
-    private final RecentWrites recent;
 
-    public RecordReader(ColumnFamily family, RecentWrites recent) {
+    public RecordReader(ColumnFamily family) {
         this.family = family;
-        this.recent = recent;
     }
 
     /** All tables, at one moment. */
@@ -148,10 +143,7 @@ public final class RecordReader {
     }
 
     private byte[] get(byte[] recordKey) {
-        byte[] value = recent.value(recordKey);
-        return value != null
-                ? value
-                : family.callPatiently("get", (db, handle) -> db.get(handle, recordKey));
+        return family.callPatiently("get", (db, handle) -> db.get(handle, recordKey));
     }
 
     /** Visits the records of a type: the fields of the key, and the value. */

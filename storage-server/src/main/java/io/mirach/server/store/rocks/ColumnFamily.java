@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BiFunction;
-import java.util.function.LongSupplier;
+import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.CompactRangeOptions;
@@ -39,9 +39,9 @@ public final class ColumnFamily implements AutoCloseable {
      * What a snapshot shows.
      *
      * @param sequence of the newest write
-     * @param segment of the log, beyond which none has blocks that it shows
+     * @param segments those that may have blocks that it shows
      */
-    private record Held(long sequence, long segment) {}
+    private record Held(long sequence, LongPredicate segments) {}
 
     private static final long SHORTAGE_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
@@ -227,17 +227,15 @@ public final class ColumnFamily implements AutoCloseable {
     /**
      * Takes a snapshot that stays until {@link #release}, or until this is closed.
      *
-     * @param newestSegment of the log in which blocks may lie that are committed when it is asked
+     * @param segments those in which blocks may lie that are committed when it is asked
      */
-    public Snapshot hold(LongSupplier newestSegment) {
+    public Snapshot hold(Supplier<LongPredicate> segments) {
         return call(
                 "snapshot",
                 (openDb, openHandle) -> {
                     synchronized (held) {
                         Snapshot snapshot = openDb.getSnapshot();
-                        held.put(
-                                snapshot,
-                                new Held(snapshot.getSequenceNumber(), newestSegment.getAsLong()));
+                        held.put(snapshot, new Held(snapshot.getSequenceNumber(), segments.get()));
                         return snapshot;
                     }
                 });
@@ -308,13 +306,14 @@ public final class ColumnFamily implements AutoCloseable {
     }
 
     /**
-     * Whether a snapshot is held that may show blocks in a segment of the log, which had none any
-     * more at {@code sequence}.
+     * Whether a snapshot is held that may show blocks in a segment, which had none any more at
+     * {@code sequence}.
      */
     public boolean isHeld(long segment, long sequence) {
         synchronized (held) {
             return held.values().stream()
-                    .anyMatch(shown -> shown.sequence() < sequence && segment <= shown.segment());
+                    .anyMatch(
+                            shown -> shown.sequence() < sequence && shown.segments().test(segment));
         }
     }
 

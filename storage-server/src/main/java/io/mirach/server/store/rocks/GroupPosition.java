@@ -52,19 +52,11 @@ public final class GroupPosition {
      * @param bytes how much it counts towards the next checkpoint
      */
     public void commit(WriteBatch batch, LogPosition position, long bytes) {
-        commit(() -> family.write(batch), position, bytes);
-    }
-
-    /**
-     * The same for a change that RocksDB gets later, at the latest by a checkpoint's {@code
-     * others}.
-     */
-    public void commit(Runnable change, LogPosition position, long bytes) {
         if (position.index() <= applied.index() || position.term() < applied.term()) {
             throw new StoreException(
                     "commit at " + position + " behind " + applied + " in " + family.name());
         }
-        change.run();
+        family.write(batch);
         applied = position;
         committedBytes.addAndGet(bytes);
     }

@@ -3,11 +3,14 @@ package io.mirach.server.store.segment;
 import io.mirach.raft.DurableFiles;
 import io.mirach.server.store.failure.StoreException;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.FutureTask;
@@ -15,13 +18,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A segment that no log ever had, while a copy fills it with the data of blocks. Once it is closed,
- * it is read and cleaned like any kept segment. Confined to one thread.
+ * A segment that no log ever had, while a copy or the cleaner fills it with the data of blocks,
+ * past the page cache. Once it is closed, it is read and cleaned like any kept segment. Confined to
+ * one thread.
  */
 public final class CopiedSegment implements AutoCloseable {
     /** Beyond the index of any entry, by which the log numbers its segments. */
     static final long FIRST_NUMBER = 1L << 62;
 
+    private static final int PAGE_BYTES = DurableFiles.PAGE_BYTES;
     private static final Logger LOG = LoggerFactory.getLogger(CopiedSegment.class);
 
     private final long number;
@@ -34,7 +39,12 @@ public final class CopiedSegment implements AutoCloseable {
         this.number = number;
         this.path = path;
         this.onClose = onClose;
-        this.file = FileChannel.open(path, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+        Files.createFile(path);
+        Optional<FileChannel> uncached = DurableFiles.openUncached(path);
+        this.file =
+                uncached.isPresent()
+                        ? uncached.get()
+                        : FileChannel.open(path, StandardOpenOption.WRITE);
     }
 
     static boolean isCopied(long segment) {
@@ -45,16 +55,23 @@ public final class CopiedSegment implements AutoCloseable {
         return number;
     }
 
-    /** Borrows the data. */
+    /** Borrows the data, which is whole blocks. */
     public void append(ByteBuf data) {
+        int bytes = data.readableBytes();
+        // A copy, since such a write must begin at a page of the memory.
+        ByteBuf padded = ByteBufAllocator.DEFAULT.directBuffer(bytes + 2 * PAGE_BYTES);
         try {
-            for (ByteBuffer part : data.nioBuffers()) {
-                while (part.hasRemaining()) {
-                    file.write(part);
-                }
+            ByteBuffer aligned =
+                    padded.nioBuffer(0, padded.capacity()).alignedSlice(PAGE_BYTES).limit(bytes);
+            data.getBytes(data.readerIndex(), aligned);
+            aligned.flip();
+            while (aligned.hasRemaining()) {
+                file.write(aligned);
             }
         } catch (IOException e) {
             throw new StoreException("cannot write " + path, e);
+        } finally {
+            padded.release();
         }
     }
 

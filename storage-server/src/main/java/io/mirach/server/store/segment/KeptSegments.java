@@ -2,6 +2,8 @@ package io.mirach.server.store.segment;
 
 import io.mirach.model.Block;
 import io.mirach.raft.LogSegment;
+import io.mirach.server.store.direct.DirectFile;
+import io.mirach.server.store.direct.ReadBatch;
 import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.format.BlockValue;
 import io.mirach.server.store.format.LoggedBlock;
@@ -32,11 +34,12 @@ public final class KeptSegments {
     private static final Logger LOG = LoggerFactory.getLogger(KeptSegments.class);
     private static final long NONE = -1;
     // What Ratis closes a segment at.
-    private static final long SEGMENT_BYTES = 8 << 20;
+    static final int SEGMENT_BYTES = 8 << 20;
 
     private final SegmentFiles files;
     private final String family;
     private final AtomicLong count = new AtomicLong();
+    private final LiveBlocks liveBlocks = new LiveBlocks();
     private final AtomicBoolean unsynced = new AtomicBoolean();
     // Entries are applied in order, so one segment at a time counts. Confined to the committer.
     private long asked = NONE;
@@ -45,8 +48,9 @@ public final class KeptSegments {
     private volatile LogSegment newest;
     private volatile long highest = NONE;
     private final Set<Long> filling = ConcurrentHashMap.newKeySet();
-    // Both confined to who copies.
-    private long nextCopied = CopiedSegment.FIRST_NUMBER;
+    private final Set<Long> going = ConcurrentHashMap.newKeySet();
+    // Both written under this.
+    private volatile long nextCopied = CopiedSegment.FIRST_NUMBER;
     private boolean hasDurableFolder;
 
     public KeptSegments(SegmentFiles files, String family) {
@@ -74,9 +78,28 @@ public final class KeptSegments {
         return count.get() * SEGMENT_BYTES;
     }
 
-    /** No block that is committed by now lies in a later segment of the log. */
-    public long highest() {
-        return highest;
+    public LiveBlocks liveBlocks() {
+        return liveBlocks;
+    }
+
+    /** No block that is committed by now lies in another segment. */
+    public LongPredicate soFar() {
+        long ofLog = highest;
+        long endOfCopied = nextCopied;
+        return segment ->
+                CopiedSegment.isCopied(segment) ? segment < endOfCopied : segment <= ofLog;
+    }
+
+    /**
+     * Whether a segment is about to be deleted and forgotten. A log that began anew may use its
+     * number meanwhile; that segment is not kept.
+     */
+    void setGoing(long segment, boolean isGoing) {
+        if (isGoing) {
+            going.add(segment);
+        } else {
+            going.remove(segment);
+        }
     }
 
     /** Whether blocks in this segment may be referred to. For the committer. */
@@ -96,11 +119,11 @@ public final class KeptSegments {
     }
 
     /**
-     * Begins a segment for a copy.
+     * Begins a segment for a copy, or for the cleaner.
      *
      * @param isKnown whether records name a segment; after a crash they may outlast its file
      */
-    public CopiedSegment create(LongPredicate isKnown) {
+    public synchronized CopiedSegment create(LongPredicate isKnown) {
         while (isKnown.test(nextCopied)) {
             nextCopied++;
         }
@@ -115,6 +138,7 @@ public final class KeptSegments {
             }
             CopiedSegment segment = new CopiedSegment(number, path, () -> filling.remove(number));
             count.incrementAndGet();
+            liveBlocks.add(number, 0);
             return segment;
         } catch (IOException e) {
             filling.remove(number);
@@ -122,7 +146,7 @@ public final class KeptSegments {
         }
     }
 
-    /** Whether a copy may yet have the store refer to this segment. */
+    /** Whether its writer may yet have the store refer to this segment. */
     boolean isFilling(long segment) {
         return filling.contains(segment);
     }
@@ -132,13 +156,15 @@ public final class KeptSegments {
             boolean isNew = !files.exists(family, segment.number());
             if (files.keep(family, segment)) {
                 count.addAndGet(isNew ? 1 : 0);
+                liveBlocks.add(segment.number(), 0);
                 unsynced.set(true);
-                return true;
+                // Only now: either the cleaner finds the file, or its mark is found here.
+                return !going.contains(segment.number());
             }
         } catch (IOException e) {
             if (!toldOfFailure) {
                 LOG.warn(
-                        "The log of {} and its store cannot share files, so large writes are"
+                        "The log of {} and its store cannot share files, so blocks are"
                                 + " written twice: {}",
                         family,
                         e.toString());
@@ -170,6 +196,15 @@ public final class KeptSegments {
                 segments.stream().collect(Collectors.partitioningBy(CopiedSegment::isCopied));
         files.delete(family, copied.get(false), newest, gone -> count.addAndGet(-gone));
         files.delete(family, copied.get(true), null, gone -> count.addAndGet(-gone));
+    }
+
+    /** Adds to a batch what {@link #read} would read; null if it cannot. */
+    ReadBatch.Piece ask(
+            LoggedBlock first, int blockCount, ByteBuf into, int index, ReadBatch batch) {
+        DirectFile file = files.direct(family, first.segment());
+        return file == null
+                ? null
+                : batch.add(file, first.offset(), into.nioBuffer(index, blockCount * Block.BYTES));
     }
 
     /**
@@ -208,7 +243,7 @@ public final class KeptSegments {
      * @return empty if the block is not there
      * @throws NoSuchFileException if the segment is not
      */
-    byte[] value(LoggedBlock logged) throws NoSuchFileException {
+    private byte[] value(LoggedBlock logged) throws NoSuchFileException {
         ByteBuffer whole = ByteBuffer.allocate(BlockValue.BYTES);
         whole.put(BlockValue.BLOCK).putInt(logged.crc());
         return files.read(family, logged.segment(), logged.offset(), whole)

@@ -1,19 +1,12 @@
 package io.mirach.server.store.segment;
 
-import io.mirach.server.store.format.LoggedStripe;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
 
 /**
- * Counts the blocks that lie in each segment of the Raft log, as far as it is noticed where they
- * lay before: so that segments which are without blocks are found without a look at all. Only a
- * hint. Thread-safe.
+ * Counts the blocks that lie in each segment, so that the emptiest are found without a look at all.
+ * Only a hint: no segment goes by it alone. Thread-safe.
  */
-final class LiveBlocks {
-    // Of a segment that was there before this process, from which only losses are counted.
-    private static final int NEARLY_ALL = 1800;
-
+public final class LiveBlocks {
     private static final int MIN_CAPACITY = 16;
     // A count whose place is given up at the next sweep.
     private static final int FORGOTTEN = Integer.MIN_VALUE;
@@ -22,24 +15,19 @@ final class LiveBlocks {
     private long[] segments = new long[MIN_CAPACITY];
     private int[] counts = new int[MIN_CAPACITY];
     private int size;
+    private long total;
+    private volatile boolean doubted = true;
 
-    /** A stripe's record took the place of another, which is null if it is not known. */
-    synchronized void changed(byte[] before, byte[] now) {
-        if (before != null) {
-            LoggedStripe.forEachRun(before, (segment, blocks) -> add(segment, -blocks));
-        }
-        LoggedStripe.forEachRun(now, this::add);
-    }
-
-    private void add(long segment, int blocks) {
+    /** A segment gains blocks, or loses some. It is known from now on. */
+    synchronized void add(long segment, int blocks) {
         int at = Arrays.binarySearch(segments, 0, size, segment);
         if (at < 0) {
             at = insert(segment);
         }
         counts[at] = counts[at] == FORGOTTEN ? blocks : counts[at] + blocks;
+        total += blocks;
     }
 
-    /** A new segment comes last. Only one from before this process moves others, and that once. */
     private int insert(long segment) {
         if (size == segments.length) {
             sweep();
@@ -67,26 +55,55 @@ final class LiveBlocks {
         counts = Arrays.copyOf(counts, segments.length);
     }
 
+    /** Blocks went that were not counted, as with a whole layer. */
+    public void doubt() {
+        doubted = true;
+    }
+
+    /** Whether they have to be counted anew, as at first. */
+    boolean isDoubted() {
+        return doubted;
+    }
+
+    /** Begins a new count: all are 0. */
+    synchronized void reset() {
+        Arrays.setAll(counts, i -> counts[i] == FORGOTTEN ? FORGOTTEN : 0);
+        total = 0;
+        doubted = false;
+    }
+
+    /** Of all segments. */
+    synchronized long total() {
+        return total;
+    }
+
+    synchronized int count(long segment) {
+        int at = Arrays.binarySearch(segments, 0, size, segment);
+        return at < 0 ? 0 : Math.max(0, counts[at]);
+    }
+
+    /** The segments with at most so many blocks, the emptiest first. */
+    synchronized long[] emptiest(int maxBlocks) {
+        long[] found = new long[size];
+        int many = 0;
+        for (int i = 0; i < size; i++) {
+            if (counts[i] != FORGOTTEN && counts[i] <= maxBlocks) {
+                found[many++] = (long) counts[i] << Integer.SIZE | i;
+            }
+        }
+        return Arrays.stream(found, 0, many).sorted().map(each -> segments[(int) each]).toArray();
+    }
+
     /** What it takes of the heap. */
     synchronized long bytes() {
         return (long) segments.length * (Long.BYTES + Integer.BYTES);
     }
 
-    /** The segments that seem to be without blocks, ascending. */
-    synchronized List<Long> emptied() {
-        List<Long> emptied = new ArrayList<>();
-        for (int i = 0; i < size; i++) {
-            if (counts[i] != FORGOTTEN && (counts[i] == 0 || counts[i] <= -NEARLY_ALL)) {
-                emptied.add(segments[i]);
-            }
-        }
-        return emptied;
-    }
-
-    /** The segment is no more, or was found to have blocks. */
+    /** The segment is no more. */
     synchronized void forget(long segment) {
         int at = Arrays.binarySearch(segments, 0, size, segment);
-        if (at >= 0) {
+        if (at >= 0 && counts[at] != FORGOTTEN) {
+            total -= counts[at];
             counts[at] = FORGOTTEN;
         }
     }

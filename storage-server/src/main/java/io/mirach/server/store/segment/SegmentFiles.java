@@ -2,10 +2,13 @@ package io.mirach.server.store.segment;
 
 import io.mirach.raft.DurableFiles;
 import io.mirach.raft.LogSegment;
+import io.mirach.server.store.direct.DirectFile;
+import io.mirach.server.store.direct.DirectFiles;
 import io.mirach.server.store.failure.StoreException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channel;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
@@ -39,11 +42,15 @@ public final class SegmentFiles implements AutoCloseable {
 
     private record Segment(String family, long number) {}
 
+    /** A segment may be open twice: for a {@code ReadBatch}, and for ordinary reads. */
+    private record Opened(Segment segment, boolean direct) {}
+
     private final Path root;
     private final LongSupplier maxOpen;
-    private final ConcurrentMap<Segment, FileChannel> open = new ConcurrentHashMap<>();
+    private final ConcurrentMap<Opened, Channel> open = new ConcurrentHashMap<>();
     private final Set<Segment> leaving = ConcurrentHashMap.newKeySet();
-    private final Queue<Segment> byAge = new ConcurrentLinkedQueue<>();
+    private final Queue<Opened> byAge = new ConcurrentLinkedQueue<>();
+    private final DirectFiles directFiles = new DirectFiles();
 
     /**
      * @param maxOpen asked whenever a segment is opened
@@ -124,17 +131,24 @@ public final class SegmentFiles implements AutoCloseable {
     boolean read(String family, long segment, long offset, ByteBuffer into)
             throws NoSuchFileException {
         Segment key = new Segment(family, segment);
+        Opened opened = new Opened(key, false);
         int start = into.position();
         while (true) {
             into.position(start);
             try {
-                return read(open(key), offset, into);
+                FileChannel file = (FileChannel) open(opened);
+                boolean whole = read(file, offset, into);
+                // Else the segment may have gone meanwhile, and been written over.
+                if (file.isOpen()) {
+                    return whole;
+                }
+                forgetClosed(opened);
             } catch (ClosedByInterruptException e) {
-                forgetClosed(key);
+                forgetClosed(opened);
                 throw new StoreException("interrupted while reading " + key, e);
             } catch (ClosedChannelException e) {
                 // Others had to be opened meanwhile.
-                forgetClosed(key);
+                forgetClosed(opened);
             } catch (NoSuchFileException e) {
                 throw e;
             } catch (FileSystemException e) {
@@ -161,23 +175,34 @@ public final class SegmentFiles implements AutoCloseable {
         return true;
     }
 
-    /** Another thread may have opened it again already. */
-    private void forgetClosed(Segment segment) {
-        open.computeIfPresent(segment, (key, file) -> file.isOpen() ? file : null);
+    /** The segment for a batch; null if only {@link #read} can tell what it has. */
+    DirectFile direct(String family, long segment) {
+        try {
+            return (DirectFile) open(new Opened(new Segment(family, segment), true));
+        } catch (IOException e) {
+            return null;
+        }
     }
 
-    private FileChannel open(Segment segment) throws IOException {
-        FileChannel file = open.get(segment);
+    /** Another thread may have opened it again already. */
+    private void forgetClosed(Opened opened) {
+        open.computeIfPresent(opened, (key, file) -> file.isOpen() ? file : null);
+    }
+
+    /** Null only for a direct one. */
+    private Channel open(Opened opened) throws IOException {
+        Channel file = open.get(opened);
         if (file != null) {
             return file;
         }
         try {
-            file = open.computeIfAbsent(segment, this::openNew);
+            file = open.computeIfAbsent(opened, this::openNew);
         } catch (UncheckedIOException e) {
             throw e.getCause();
         }
-        if (!exists(segment.family(), segment.number())) {
-            close(segment); // Its column family was dropped meanwhile.
+        Segment segment = opened.segment();
+        if (file != null && !exists(segment.family(), segment.number())) {
+            close(opened); // Its column family was dropped meanwhile.
             throw new NoSuchFileException(segment.toString());
         }
         closeEldest();
@@ -186,38 +211,55 @@ public final class SegmentFiles implements AutoCloseable {
 
     private void closeEldest() throws IOException {
         while (open.size() > maxOpen.getAsLong()) {
-            Segment eldest = byAge.poll();
+            Opened eldest = byAge.poll();
             if (eldest == null) {
                 return;
             }
-            FileChannel file = open.remove(eldest);
-            if (file != null) {
-                file.close();
-            }
+            closeOnly(eldest);
         }
     }
 
-    private FileChannel openNew(Segment segment) {
+    private Channel openNew(Opened opened) {
+        Segment segment = opened.segment();
         try {
             if (leaving.contains(segment)) {
                 throw new NoSuchFileException(segment.toString());
             }
-            FileChannel file =
-                    FileChannel.open(
-                            path(segment.family(), segment.number()), StandardOpenOption.READ);
-            byAge.add(segment);
+            Path path = path(segment.family(), segment.number());
+            Channel file =
+                    opened.direct()
+                            ? directFiles.open(path)
+                            : FileChannel.open(path, StandardOpenOption.READ);
+            if (file != null) {
+                byAge.add(opened);
+            }
             return file;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private void close(Segment segment) throws IOException {
-        FileChannel file = open.remove(segment);
-        if (file != null) {
-            byAge.remove(segment);
-            file.close();
+    private void close(Opened opened) throws IOException {
+        if (closeOnly(opened)) {
+            byAge.remove(opened);
         }
+    }
+
+    /**
+     * Returns whether it was open. It stays in the map until it is closed: who deletes the segment
+     * meanwhile must wait for that.
+     */
+    private boolean closeOnly(Opened opened) throws IOException {
+        // Unlike get, this waits for a thread that is just opening it.
+        Channel file = open.computeIfPresent(opened, (key, found) -> found);
+        if (file != null) {
+            try {
+                file.close();
+            } finally {
+                open.remove(opened, file);
+            }
+        }
+        return file != null;
     }
 
     /**
@@ -239,7 +281,8 @@ public final class SegmentFiles implements AutoCloseable {
         try {
             for (Segment key : keys) {
                 // What is written over them from here on is nobody's to read.
-                close(key);
+                close(new Opened(key, true));
+                close(new Opened(key, false));
                 if (exists(family, key.number())) {
                     paths.add(path(family, key.number()));
                 }
@@ -263,9 +306,9 @@ public final class SegmentFiles implements AutoCloseable {
      * @return where they are, for {@link #deleteFolder}
      */
     public Path drop(String family) throws IOException {
-        for (Segment segment : List.copyOf(open.keySet())) {
-            if (segment.family().equals(family)) {
-                close(segment);
+        for (Opened opened : List.copyOf(open.keySet())) {
+            if (opened.segment().family().equals(family)) {
+                close(opened);
             }
         }
         Path dropped = root.resolve(DROPPED + UUID.randomUUID());
@@ -293,11 +336,11 @@ public final class SegmentFiles implements AutoCloseable {
 
     @Override
     public void close() {
-        for (Segment segment : List.copyOf(open.keySet())) {
+        for (Opened opened : List.copyOf(open.keySet())) {
             try {
-                close(segment);
+                close(opened);
             } catch (IOException e) {
-                throw new StoreException("cannot close " + segment, e);
+                throw new StoreException("cannot close " + opened.segment(), e);
             }
         }
     }

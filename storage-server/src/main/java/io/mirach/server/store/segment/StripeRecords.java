@@ -8,16 +8,16 @@ import java.util.function.Predicate;
 /**
  * The records of {@link LoggedStripe}s as they are stored, of all stores of a data dir, as far as
  * they were read or changed lately. RocksDB would take longer to find one than it takes to read or
- * store a block. Thread-safe. A store's own are changed by one thread at a time, and are not here
- * while a commit changes them: so no reader finds an older one here than another found in RocksDB.
+ * store a block. Thread-safe. A store's own are changed by one thread at a time, by the rule of
+ * {@code RecordVersion}.
  */
 public final class StripeRecords {
-    // With about 300 bytes each, for up to 2 GiB of blocks.
-    private static final int PLACES = 16_384;
+    /** What the record of a stripe takes here if each of its blocks lies elsewhere. */
+    public static final int MAX_RECORD_BYTES = LoggedStripe.MAX_BYTES + 64;
+
     // So many places in a row are open to a stripe. With one, volumes would push each other out
     // while most places are free.
     private static final int CHOICES = 4;
-    private static final int ROW_BITS = Integer.numberOfTrailingZeros(PLACES / CHOICES);
     // 2^64 divided by the golden ratio: it spreads neighbours evenly.
     private static final long SPREAD = 0x9E37_79B9_7F4A_7C15L;
 
@@ -27,32 +27,27 @@ public final class StripeRecords {
         }
     }
 
-    private final AtomicReferenceArray<Known> places = new AtomicReferenceArray<>(PLACES);
+    private final AtomicReferenceArray<Known> places;
+
+    /**
+     * @param capacity records at most; each finds 128 KiB of blocks
+     */
+    public StripeRecords(int capacity) {
+        this.places = new AtomicReferenceArray<>(Math.max(1, capacity / CHOICES) * CHOICES);
+    }
 
     /** The store does not count: the groups of a volume have different stripes of it. */
-    private static int firstPlace(long layer, long number) {
-        return (int) (((layer << Integer.SIZE) + number) * SPREAD >>> (Long.SIZE - ROW_BITS))
-                * CHOICES;
+    private int firstPlace(long layer, long number) {
+        long hash = (((layer << Integer.SIZE) + number) * SPREAD) >>> Integer.SIZE;
+        return (int) ((hash * (places.length() / CHOICES)) >>> Integer.SIZE) * CHOICES;
     }
 
     /** Null if it is not known. */
     byte[] get(LoggedStripes store, long layer, long number) {
-        return find(store, layer, number, false);
-    }
-
-    /** The same, and it is not known from now on. */
-    byte[] take(LoggedStripes store, long layer, long number) {
-        return find(store, layer, number, true);
-    }
-
-    private byte[] find(LoggedStripes store, long layer, long number, boolean takes) {
         int first = firstPlace(layer, number);
         for (int place = first; place < first + CHOICES; place++) {
             Known known = places.get(place);
             if (known != null && known.isOf(store, layer, number)) {
-                if (takes) {
-                    places.compareAndSet(place, known, null);
-                }
                 return known.record;
             }
         }
@@ -86,7 +81,7 @@ public final class StripeRecords {
     }
 
     private void forgetIf(Predicate<Known> which) {
-        for (int i = 0; i < PLACES; i++) {
+        for (int i = 0; i < places.length(); i++) {
             Known known = places.get(i);
             if (known != null && which.test(known)) {
                 places.compareAndSet(i, known, null);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.Block;
 import io.mirach.protocol.Checksum;
+import io.mirach.server.store.format.LoggedBlock;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.Random;
@@ -23,127 +24,112 @@ class CachedBlocksTest {
         cache.close();
     }
 
-    private void offer(long layer, long block, int version) {
-        offer(layer, block, version, blocks.token());
-    }
-
-    private void offer(long layer, long block, int version, long token) {
+    /** Each version of a block lies elsewhere. Fills {@link #data}. */
+    private LoggedBlock place(int version) {
         data.setInt(0, version);
-        blocks.offer(layer, block, Checksum.of(data, 0, Block.BYTES), data, 0, token);
+        return new LoggedBlock(Checksum.of(data, 0, Block.BYTES), version / 10, version % 10);
     }
 
-    private int get(long layer, long block) {
-        return get(layer, block, blocks.token());
+    private void offer(long layer, long block, int version) {
+        blocks.offer(layer, block, place(version), data, 0);
     }
 
-    private int get(long layer, long block, long token) {
-        return blocks.get(layer, block, data.setInt(0, 0), new int[1], 0, token)
-                ? data.getInt(0)
-                : MISS;
+    private int get(long layer, long block, int version) {
+        return get(layer, block, place(version));
     }
 
-    private void change(long layer, long block) {
-        blocks.changing(layer, block);
-        blocks.end();
+    private int get(long layer, long block, LoggedBlock place) {
+        return blocks.get(layer, block, place, data.setInt(0, 0), 0) ? data.getInt(0) : MISS;
+    }
+
+    /** File systems end their blocks with a CRC32C, so that all of them have the same. */
+    @Test
+    void aBlockOfAnotherPlaceIsNotFoundThoughItsChecksumFits() {
+        LoggedBlock place = place(11);
+        offer(1, 0, 11);
+
+        assertThat(get(1, 0, new LoggedBlock(place.crc(), 2, 1))).isEqualTo(MISS);
+        assertThat(get(1, 0, new LoggedBlock(place.crc(), 1, 2))).isEqualTo(MISS);
+        assertThat(get(1, 0, place)).isEqualTo(11);
     }
 
     @Test
-    void changeTakesOnlyItsBlockAndDeletionOnlyItsLayer() {
-        offer(1, 0, 10);
-        offer(1, 1, 11);
-        offer(2, 1, 21);
-
-        blocks.deleting(2);
-        change(1, 0);
-
-        assertThat(new int[] {get(1, 0), get(1, 1), get(2, 1)}).containsExactly(MISS, 11, MISS);
-    }
-
-    @Test
-    void readThatBeganBeforeTheEndOfAChangeAddsNothing() {
-        long before = blocks.token();
-        blocks.changing(1, 0);
-        long during = blocks.token();
-        offer(1, 0, 1, during);
-        blocks.end();
-
-        offer(1, 0, 1, before);
-        offer(1, 0, 1, during);
-
-        assertThat(get(1, 0)).isEqualTo(MISS);
-    }
-
-    @Test
-    void readFindsNothingNewerThanItsBeginning() {
-        long before = blocks.token();
-        change(1, 0);
-        offer(1, 0, 2);
-
-        assertThat(get(1, 0, before)).isEqualTo(MISS);
-        assertThat(get(1, 0)).isEqualTo(2);
-    }
-
-    @Test
-    void anotherStoreFindsNothingOfThisOne() {
+    void aWriteReplacesItsBlockAndAddsNone() {
         offer(1, 0, 1);
+        for (int version = 2; version < 100; version++) {
+            blocks.written(1, 0, place(version), data, 0);
+            blocks.written(1, 1, place(version), data, 0);
+        }
+
+        assertThat(get(1, 0, 99)).isEqualTo(99);
+        assertThat(get(1, 1, 99)).isEqualTo(MISS);
+        assertThat(cache.usedBytes()).isEqualTo(CacheShard.CELL_BYTES);
+    }
+
+    @Test
+    void aMoveTakesAlongOnlyWhatLayThere() {
+        LoggedBlock to = new LoggedBlock(place(1).crc(), 50, 0);
+        offer(1, 0, 1);
+        blocks.moved(1, 0, place(2), to);
+        assertThat(get(1, 0, to)).isEqualTo(MISS);
+
+        blocks.moved(1, 0, place(1), to);
+        assertThat(get(1, 0, to)).isEqualTo(1);
+    }
+
+    @Test
+    void nothingIsFoundAfterItWasClearedNorByAnotherStore() {
+        offer(1, 0, 1);
+        blocks.clear();
+        offer(1, 1, 2);
+        assertThat(get(1, 0, 1)).isEqualTo(MISS);
 
         blocks = new CachedBlocks(cache);
-        offer(1, 1, 2);
-
-        assertThat(get(1, 0)).isEqualTo(MISS);
+        offer(1, 0, 1);
+        assertThat(get(1, 1, 2)).isEqualTo(MISS);
     }
 
     @Test
     void blockThatFailsItsChecksumIsAMissUntilItIsReplaced() {
-        blocks.offer(1, 0, 12345, data, 0, blocks.token());
-        assertThat(get(1, 0)).isEqualTo(MISS);
+        blocks.offer(1, 0, place(1), data.setInt(0, 5), 0);
+        assertThat(get(1, 0, 1)).isEqualTo(MISS);
 
         offer(1, 0, 1);
-        assertThat(get(1, 0)).isEqualTo(1);
+        assertThat(get(1, 0, 1)).isEqualTo(1);
     }
 
     @Test
     void blockInDemandOutlastsAScan() {
         offer(1, 0, 7);
         for (int block = 1; block < 10 * CELLS; block++) {
-            assertThat(get(1, 0)).isEqualTo(7);
+            assertThat(get(1, 0, 7)).isEqualTo(7);
             offer(1, block, 1);
         }
 
-        assertThat(get(1, 1)).isEqualTo(MISS);
+        assertThat(get(1, 1, 1)).isEqualTo(MISS);
         assertThat(cache.usedBytes()).isEqualTo((long) CELLS * CacheShard.CELL_BYTES);
     }
 
     @Test
-    void blockThatChangesOftenTakesOneCell() {
-        for (int version = 1; version < 100; version++) {
-            change(1, 0);
-            offer(1, 0, version);
-        }
-
-        assertThat(cache.usedBytes()).isEqualTo(CacheShard.CELL_BYTES);
-    }
-
-    @Test
-    void everyHitIsTheNewestVersion() {
+    void everyHitIsTheVersionThatWasAskedFor() {
         Random random = new Random(33);
         int[][] versions = new int[4][CELLS / 2];
         int hits = 0;
         for (int step = 1; step <= 100_000; step++) {
             int layer = random.nextInt(versions.length);
             int block = random.nextInt(CELLS / 2);
-            if (versions[layer][block] == 0 || random.nextInt(4) == 0) {
-                change(layer, block);
+            int version = versions[layer][block];
+            if (version == 0 || random.nextInt(4) == 0) {
                 versions[layer][block] = step;
-            } else if (get(layer, block) == MISS) {
-                offer(layer, block, versions[layer][block]);
+            } else if (get(layer, block, version) == MISS) {
+                offer(layer, block, version);
             } else {
-                assertThat(get(layer, block)).as("step %d", step).isEqualTo(versions[layer][block]);
+                assertThat(get(layer, block, version)).as("step %d", step).isEqualTo(version);
                 hits++;
             }
         }
         // Half of the blocks fit, and three steps of four read.
-        assertThat(hits).isGreaterThan(30_000);
+        assertThat(hits).isGreaterThan(25_000);
     }
 
     @Test
@@ -151,12 +137,11 @@ class CachedBlocksTest {
         offer(1, 0, 1);
         cache.close();
         offer(1, 0, 1);
-        assertThat(get(1, 0)).isEqualTo(MISS);
+        assertThat(get(1, 0, 1)).isEqualTo(MISS);
 
         blocks = new CachedBlocks(new ReadCache(0));
         offer(1, 0, 1);
-        change(1, 1);
-        assertThat(get(1, 0)).isEqualTo(MISS);
+        assertThat(get(1, 0, 1)).isEqualTo(MISS);
     }
 
     @Test

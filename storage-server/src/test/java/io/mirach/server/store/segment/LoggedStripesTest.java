@@ -2,6 +2,7 @@ package io.mirach.server.store.segment;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mirach.server.store.cache.RecordVersion;
 import io.mirach.server.store.format.LoggedBlock;
 import io.mirach.server.store.format.LoggedStripe;
 import io.mirach.server.store.rocks.ColumnFamily;
@@ -22,7 +23,9 @@ class LoggedStripesTest {
     private static final LoggedBlock NEW = new LoggedBlock(2, 2, 0);
 
     @TempDir Path dir;
-    private final StripeRecords records = new StripeRecords();
+    private final StripeRecords records = new StripeRecords(64);
+    private final RecordVersion version = new RecordVersion();
+    private final LiveBlocks liveBlocks = new LiveBlocks();
     private TestFamily opened;
     private ColumnFamily family;
     private LoggedStripes stripes;
@@ -31,7 +34,7 @@ class LoggedStripesTest {
     void storeAStripeThatIsNotInMemory() throws IOException, RocksDBException {
         opened = new TestFamily(dir);
         family = opened.family();
-        stripes = new LoggedStripes(family, records, () -> 4096);
+        stripes = new LoggedStripes(family, records, version, liveBlocks);
         commit(OLD, () -> {});
         records.forget(stripes);
     }
@@ -48,25 +51,37 @@ class LoggedStripesTest {
             stripes.addTo(batch, family.call("handle", (db, handle) -> handle));
             beforeTheWrite.run();
             family.write(batch);
-            stripes.committed();
+            stripes.written();
         } finally {
             stripes.end();
+            version.end();
         }
     }
 
     /** Reads now; offers when it is run. */
     private Runnable reader() {
-        long token = stripes.token();
-        LoggedStripe found = stripes.stored(LAYER, 0);
+        long token = version.token();
+        byte[] found = stripes.committed(LAYER, 0);
         return () -> stripes.offer(LAYER, 0, found, token);
     }
 
     @Test
     void whatAReaderFoundIsRememberedUntilItChanges() throws RocksDBException {
         reader().run();
-        assertThat(stripes.remembered(LAYER, 0).place(0)).isEqualTo(OLD);
+        assertThat(LoggedStripe.place(stripes.remembered(LAYER, 0), 0)).isEqualTo(OLD);
         commit(NEW, () -> {});
-        assertThat(stripes.remembered(LAYER, 0).place(0)).isEqualTo(NEW);
+        assertThat(LoggedStripe.place(stripes.remembered(LAYER, 0), 0)).isEqualTo(NEW);
+    }
+
+    @Test
+    void onlyWhatIsWrittenCounts() throws RocksDBException {
+        stripes.setPlace(LAYER, 1, OLD);
+        stripes.end();
+        assertThat(liveBlocks.count(OLD.segment())).isEqualTo(1);
+
+        commit(NEW, () -> {});
+        assertThat(liveBlocks.emptiest(1)).containsExactly(OLD.segment(), NEW.segment());
+        assertThat(liveBlocks.total()).isEqualTo(1);
     }
 
     @Test
@@ -97,6 +112,7 @@ class LoggedStripesTest {
         stripes.forget(LAYER);
         reader().run();
         stripes.end();
+        version.end();
         early.run();
         assertThat(stripes.remembered(LAYER, 0)).isNull();
     }

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 class StripeRecordsTest {
-    private final StripeRecords records = new StripeRecords();
-    private final LoggedStripes store = new LoggedStripes(null, records, () -> 1);
-    private final LoggedStripes other = new LoggedStripes(null, records, () -> 1);
+    private final StripeRecords records = new StripeRecords(16_384);
+    private final LoggedStripes store = new LoggedStripes(null, records, null, null);
+    private final LoggedStripes other = new LoggedStripes(null, records, null, null);
 
     private static byte[] record(int content) {
         return new byte[] {(byte) content};
@@ -20,14 +20,6 @@ class StripeRecordsTest {
         assertThat(records.get(store, 1, 8)).isNull();
         assertThat(records.get(store, 2, 7)).isNull();
         assertThat(records.get(other, 1, 7)).isNull();
-    }
-
-    @Test
-    void whatIsTakenIsKnownNoMore() {
-        records.put(store, 1, 7, record(1));
-        assertThat(records.take(other, 1, 7)).isNull();
-        assertThat(records.take(store, 1, 7)).isEqualTo(record(1));
-        assertThat(records.get(store, 1, 7)).isNull();
     }
 
     @Test
@@ -63,8 +55,9 @@ class StripeRecordsTest {
         records.forget(store, 1);
         for (int stripe = 1; stripe < 16_384; stripe += 2) {
             records.put(store, 2, stripe, record(2));
-            assertThat(records.take(store, 2, stripe)).isEqualTo(record(2));
-            assertThat(records.get(store, 2, stripe)).isNull();
+        }
+        for (int stripe = 1; stripe < 16_384; stripe += 2) {
+            assertThat(records.get(store, 2, stripe)).isNotEqualTo(record(1));
         }
     }
 

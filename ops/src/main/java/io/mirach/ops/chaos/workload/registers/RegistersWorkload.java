@@ -173,7 +173,7 @@ public final class RegistersWorkload implements Workload {
     /**
      * The same by writes of a size.
      *
-     * @param writeBytes a part of 64 KiB; nodes leave what has 32 KiB or more in their logs
+     * @param writeBytes a part of 64 KiB
      */
     public void fill(PlacementGroupId group, long bytes, int writeBytes)
             throws InterruptedException {

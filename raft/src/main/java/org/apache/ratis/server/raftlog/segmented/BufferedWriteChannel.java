@@ -1,5 +1,6 @@
 package org.apache.ratis.server.raftlog.segmented;
 
+import io.mirach.raft.DurableFiles;
 import io.mirach.raft.ratis.disk.AbandonedLogs;
 import io.mirach.raft.ratis.disk.RecycledSegments;
 import io.mirach.raft.ratis.disk.SectorSums;
@@ -26,13 +27,13 @@ import org.apache.ratis.util.function.CheckedConsumer;
  * the rest of each page is zero behind what was written last, and the pages behind it have what
  * they had before.
  *
- * <p>A follower writes past the page cache ({@link UncachedWrites}). That takes whole pages, so the
- * last one stays in the buffer until it is full. Not thread-safe.
+ * <p>It writes past the page cache ({@link UncachedWrites}). That takes whole pages, so the last
+ * one stays in the buffer until it is full. Not thread-safe.
  */
 class BufferedWriteChannel implements Closeable {
     // Of zeroes, which are also written to the disk if a sync comes before what replaces them.
     private static final long LARGE_BYTES = 64 << 10;
-    private static final int PAGE_BYTES = UncachedWrites.PAGE_BYTES;
+    private static final int PAGE_BYTES = DurableFiles.PAGE_BYTES;
     private static final byte[] ZEROES = new byte[PAGE_BYTES];
 
     private final File file;

@@ -1,0 +1,134 @@
+package io.mirach.server.store;
+
+import io.mirach.model.Block;
+import io.mirach.server.store.failure.StoreException;
+import io.mirach.server.store.format.LoggedBlock;
+import io.mirach.server.store.rocks.ColumnFamily;
+import io.mirach.server.store.segment.CopiedSegment;
+import io.mirach.server.store.segment.KeptSegments;
+import io.mirach.server.store.segment.PlacedBlock;
+import io.mirach.server.store.segment.PlacedRead;
+import io.mirach.server.store.segment.SegmentCleaner;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+
+/**
+ * Writes what lives in segments that are to go into a new one, in the order of the volumes. Below
+ * level 4 the blocks become values of RocksDB instead. Runs on the reclaimer's thread.
+ */
+record CleanerMoves(ChunkStore store, ColumnFamily family, KeptSegments segments)
+        implements SegmentCleaner.Mover {
+    // A sync of the log waits behind the write of so many, and an entry behind their batch.
+    private static final int BLOCKS_AT_ONCE = 128;
+    private static final Comparator<PlacedBlock> IN_VOLUME_ORDER =
+            Comparator.comparing(PlacedBlock::layer).thenComparingLong(PlacedBlock::block);
+
+    @Override
+    public void move(List<PlacedBlock> blocks) {
+        List<List<PlacedBlock>> parts = inParts(blocks);
+        if (!store.isAtLevel4()) {
+            read(parts, this::storeAsValues);
+            return;
+        }
+        try (CopiedSegment segment = store.inPlace().newSegment()) {
+            read(parts, (part, data) -> writing(() -> segment.append(data)));
+            // RocksDB may flush at any time.
+            writing(segment::awaitSync);
+            for (int i = 0; i < parts.size(); i++) {
+                refer(parts.get(i), segment.number(), (long) i * BLOCKS_AT_ONCE * Block.BYTES);
+            }
+        }
+    }
+
+    /** A write that the disk refuses ends the data dir. */
+    private void writing(Runnable write) {
+        try {
+            write.run();
+        } catch (StoreException e) {
+            if (e.isFileFault()) {
+                family.writeFailed(e);
+            }
+            throw e;
+        }
+    }
+
+    private static List<List<PlacedBlock>> inParts(List<PlacedBlock> blocks) {
+        List<List<PlacedBlock>> parts = new ArrayList<>();
+        List<PlacedBlock> part = List.of();
+        for (PlacedBlock each : blocks.stream().sorted(IN_VOLUME_ORDER).toList()) {
+            if (part.size() % BLOCKS_AT_ONCE == 0) {
+                part = new ArrayList<>();
+                parts.add(part);
+            }
+            int index = part.size() * Block.BYTES;
+            part.add(new PlacedBlock(each.layer(), each.block(), each.place(), index));
+        }
+        return parts;
+    }
+
+    /**
+     * @param taker borrows the data
+     */
+    private void read(List<List<PlacedBlock>> parts, BiConsumer<List<PlacedBlock>, ByteBuf> taker) {
+        ByteBuf data = ByteBufAllocator.DEFAULT.directBuffer(BLOCKS_AT_ONCE * Block.BYTES);
+        try {
+            for (List<PlacedBlock> part : parts) {
+                PlacedRead.now(segments, part, data.setIndex(0, part.size() * Block.BYTES));
+                taker.accept(part, data);
+            }
+        } finally {
+            data.release();
+        }
+    }
+
+    private void storeAsValues(List<PlacedBlock> part, ByteBuf data) {
+        try (ChunkBatch batch = store.begin()) {
+            for (PlacedBlock each : part) {
+                if (batch.isStillThere(each)) {
+                    batch.putBlock(
+                            each.layer(), each.block(), each.place().crc(), data, each.index());
+                }
+            }
+            batch.commitRepair();
+        }
+    }
+
+    private void refer(List<PlacedBlock> part, long segment, long offset) {
+        try (ChunkBatch batch = store.begin()) {
+            PlacedBlock first = part.get(0);
+            for (int k = 0; k < part.size(); k++) {
+                PlacedBlock each = part.get(k);
+                if (batch.isStillThere(each)) {
+                    batch.move(
+                            each,
+                            new LoggedBlock(each.place().crc(), segment, offset + each.index()));
+                }
+                PlacedBlock next = k + 1 < part.size() ? part.get(k + 1) : null;
+                if (next == null
+                        || !next.layer().equals(each.layer())
+                        || next.block() != each.block() + 1) {
+                    batch.putLoggedRun(
+                            segment,
+                            offset + first.index(),
+                            first.layer(),
+                            first.block(),
+                            (int) (each.block() - first.block()) + 1);
+                    first = next;
+                }
+            }
+            batch.commitRepair();
+        }
+    }
+
+    @Override
+    public <T> T betweenBatches(Supplier<T> task) {
+        try (ChunkBatch unused = store.begin()) {
+            return task.get();
+        }
+    }
+}

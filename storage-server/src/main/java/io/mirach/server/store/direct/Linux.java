@@ -1,0 +1,70 @@
+package io.mirach.server.store.direct;
+
+import com.sun.jna.Native;
+import com.sun.jna.Platform;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The system calls that Java lacks. Each returns a negated {@code errno} if it fails. Java's own
+ * direct reads take whole pages, twice the bytes of a block in a log, and only one at a time.
+ */
+final class Linux {
+    static final int EINTR = 4;
+    static final int EINVAL = 22;
+
+    private static final Logger LOG = LoggerFactory.getLogger(Linux.class);
+    private static final boolean IS_ARM = Platform.ARCH.equals("aarch64");
+    private static final int O_CLOEXEC = 0x80000;
+    private static final int O_DIRECT = IS_ARM ? 0x10000 : 0x4000;
+    private static final long IO_SETUP = IS_ARM ? 0 : 206;
+    private static final long IO_GETEVENTS = IS_ARM ? 4 : 208;
+    private static final long IO_SUBMIT = IS_ARM ? 2 : 209;
+
+    /** If not, nothing here may be called. */
+    static final boolean IS_LOADED = load();
+
+    private Linux() {}
+
+    private static boolean load() {
+        if (!Platform.isLinux() || !(IS_ARM || Platform.ARCH.equals("x86-64"))) {
+            return false;
+        }
+        // Else JNA starts ldconfig, to find libraries that nobody needs here.
+        System.getProperties().putIfAbsent("jna.platform.library.path", "");
+        try {
+            Native.register(Linux.class, Platform.C_LIBRARY_NAME);
+            return true;
+        } catch (LinkageError e) {
+            LOG.warn("Blocks are read one by one, through the page cache: {}", e.toString());
+            return false;
+        }
+    }
+
+    private static native int open(String path, int flags);
+
+    static native int close(int descriptor);
+
+    private static native long syscall(long number, long a, long b, long c, long d, long e);
+
+    private static long orError(long result) {
+        return result < 0 ? -Native.getLastError() : result;
+    }
+
+    static int openDirect(String path) {
+        return (int) orError(open(path, O_DIRECT | O_CLOEXEC));
+    }
+
+    static long ioSetup(int requests, long contextAddress) {
+        return orError(syscall(IO_SETUP, requests, contextAddress, 0, 0, 0));
+    }
+
+    static long ioSubmit(long context, int count, long pointersAddress) {
+        return orError(syscall(IO_SUBMIT, context, count, pointersAddress, 0, 0));
+    }
+
+    /** Waits for so many. */
+    static long ioGetEvents(long context, int count, long eventsAddress) {
+        return orError(syscall(IO_GETEVENTS, context, count, count, eventsAddress, 0));
+    }
+}
