@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# What `compare`, `groups` and `rebuild` share: clusters of three nodes and a gateway on this machine, and fio's load on them.
+# What the scripts here share: clusters of three nodes and a gateway on this machine, and fio's load on them.
 # The functions run in $work. That folder and all that they start are removed at the end.
 mirach=$(cd "$(dirname "$0")" && pwd -P)/../ops/bin/mirach
 work=$(mktemp -d)

@@ -14,6 +14,7 @@ class BenchmarksTest {
             List.of(
                     FrameCodecBenchmark.class,
                     ChunkStoreBenchmark.class,
+                    OldVolumeBenchmark.class,
                     NbdSessionBenchmark.class);
 
     @Test
