@@ -22,6 +22,9 @@ public final class VolumeTable extends IdTable<VolumeId, Volume> {
     // By project: those in the trash, and those with deleted snapshots.
     private final VolumeIndex<String> withTrash;
     private final TreePSet<VolumeId> beingSealed;
+    private final TreePSet<VolumeId> scheduled;
+    private final int existing;
+    private final long existingBytes;
     private final TreePMap<String, Project.Use> useOfProjects;
     private final TreePMap<PlacementGroupId, Integer> slotsOfGroups;
 
@@ -31,6 +34,9 @@ public final class VolumeTable extends IdTable<VolumeId, Volume> {
         byParent = VolumeIndex.empty();
         withTrash = VolumeIndex.empty();
         beingSealed = TreePSet.empty();
+        scheduled = TreePSet.empty();
+        existing = 0;
+        existingBytes = 0;
         useOfProjects = TreePMap.empty();
         slotsOfGroups = TreePMap.empty();
     }
@@ -48,6 +54,17 @@ public final class VolumeTable extends IdTable<VolumeId, Volume> {
                 after.flatMap(Volume::sealing).isPresent()
                         ? old.beingSealed.plus(id)
                         : old.beingSealed.minus(id);
+        Optional<Volume> was = before.filter(Volume::exists);
+        Optional<Volume> is = after.filter(Volume::exists);
+        scheduled =
+                is.flatMap(volume -> volume.lifecycle().schedule()).isPresent()
+                        ? old.scheduled.plus(id)
+                        : old.scheduled.minus(id);
+        existing = old.existing - (was.isPresent() ? 1 : 0) + (is.isPresent() ? 1 : 0);
+        existingBytes =
+                old.existingBytes
+                        - was.map(Volume::sizeBytes).orElse(0L)
+                        + is.map(Volume::sizeBytes).orElse(0L);
         useOfProjects = addUse(addUse(old.useOfProjects, before, -1), after, 1);
         slotsOfGroups =
                 before.map(Volume::slots).equals(after.map(Volume::slots))
@@ -105,6 +122,21 @@ public final class VolumeTable extends IdTable<VolumeId, Volume> {
     /** Those that have a {@link Volume#sealing}, in the order of their ids. */
     public Stream<Volume> beingSealed() {
         return beingSealed.stream().map(this::get);
+    }
+
+    /** Those that exist and have a schedule, in the order of their ids. */
+    public Stream<Volume> scheduled() {
+        return scheduled.stream().map(this::get);
+    }
+
+    /** How many exist; see {@link Volume#exists}. */
+    public int existing() {
+        return existing;
+    }
+
+    /** The sum of the sizes of those that exist. */
+    public long existingBytes() {
+        return existingBytes;
     }
 
     public Project.Use useOf(String project) {

@@ -82,6 +82,10 @@ class MapRecordsModelTest {
                                 .flatMap(volume -> volume.snapshots().stream())
                                 .filter(Snapshot::visible)
                                 .count());
+        List<Volume> existing = all.stream().filter(Volume::exists).toList();
+        assertThat(image.volumes().existing()).isEqualTo(existing.size());
+        assertThat(image.volumes().existingBytes())
+                .isEqualTo(existing.stream().mapToLong(Volume::sizeBytes).sum());
         assertThat(image.volumes().slotsIn(new PlacementGroupId(1))).isEqualTo(64 * all.size());
         assertThat(List.copyOf(image.access().volumesOf("gw1")))
                 .isEqualTo(

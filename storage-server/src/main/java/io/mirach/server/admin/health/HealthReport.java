@@ -81,8 +81,9 @@ final class HealthReport {
         reports.movedNodes().forEach(this::judgeMove);
         gateways.forEach(this::judgeGateway);
         gateways.forEach(this::judgeEnded);
-        image.volumes().values().stream()
-                .filter(volume -> volume.exists() && reports.scheduleLateMs(volume).isPresent())
+        image.volumes()
+                .scheduled()
+                .filter(volume -> reports.scheduleLateMs(volume).isPresent())
                 .sorted(Comparator.comparing(Volume::name))
                 .forEach(this::judgeSchedule);
         List<Reason> found = reasons.sorted();
@@ -103,12 +104,12 @@ final class HealthReport {
                                 + count(groups, PgView.Condition.RECOVERING),
                         copying(groups)),
                 new StatusView.VolumeCounts(
-                        (int) image.volumes().values().stream().filter(Volume::exists).count(),
+                        image.volumes().existing(),
                         (int)
                                 image.access().values().stream()
                                         .filter(access -> access.held().findAny().isPresent())
                                         .count(),
-                        reports.space().provisionedBytes()),
+                        image.volumes().existingBytes()),
                 gateways,
                 attachments);
     }

@@ -67,7 +67,7 @@ public record Overview(
                 status.health(),
                 shortened(advice.problems()),
                 history.current().map(Sample::total),
-                new VolumeHealth(image, reports).counts(image.volumes().values()),
+                new VolumeHealth(image, reports).counts(image.volumes()),
                 Optional.of(cluster));
     }
 

@@ -11,6 +11,7 @@ import io.mirach.model.Slot;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeTable;
 import io.mirach.protocol.cluster.EndedExport;
 import io.mirach.protocol.cluster.RegisterGateway;
 import io.mirach.protocol.cluster.Stalls;
@@ -26,8 +27,10 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Judges volumes by their groups, gateways and schedules, at one moment. Tenants read the result,
@@ -199,19 +202,32 @@ public final class VolumeHealth {
         return names.entrySet().stream().map(each -> each.getKey().of(each.getValue())).toList();
     }
 
-    public OverviewView.Volumes counts(Collection<Volume> volumes) {
-        List<Volume> all = volumes.stream().filter(Volume::exists).toList();
-        List<Health> healths = all.stream().map(this::of).toList();
+    /** Those that exist and may not be well: few, unless a group is in trouble. By their ids. */
+    public List<Volume> suspects(VolumeTable volumes) {
+        Stream<Volume> some =
+                groups.isEmpty()
+                        ? Stream.concat(among(volumes, byGateways.keySet()), volumes.scheduled())
+                        : volumes.values().stream();
+        Map<Long, Volume> byId = new TreeMap<>();
+        some.filter(Volume::exists).forEach(volume -> byId.put(volume.id().value(), volume));
+        return List.copyOf(byId.values());
+    }
+
+    private static Stream<Volume> among(VolumeTable volumes, Set<VolumeId> ids) {
+        return ids.stream().flatMap(id -> volumes.find(id).stream());
+    }
+
+    public OverviewView.Volumes counts(VolumeTable volumes) {
+        List<Health> healths = suspects(volumes).stream().map(this::of).toList();
         return new OverviewView.Volumes(
-                all.size(),
-                (int) all.stream().filter(this::isAttached).count(),
+                volumes.existing(),
+                (int) among(volumes, image.access().keySet()).filter(this::isAttached).count(),
                 Collections.frequency(healths, Health.WARN),
                 Collections.frequency(healths, Health.ERROR),
-                all.stream().mapToLong(Volume::sizeBytes).sum());
+                volumes.existingBytes());
     }
 
     private boolean isAttached(Volume volume) {
-        VolumeAccess access = image.access().get(volume.id());
-        return access != null && access.held().findAny().isPresent();
+        return volume.exists() && image.accessTo(volume.id()).held().findAny().isPresent();
     }
 }

@@ -4,7 +4,6 @@ import io.mirach.admin.DfView;
 import io.mirach.admin.StatusView;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.StorageNode;
-import io.mirach.model.Volume;
 import io.mirach.server.cluster.DiskReport;
 import io.mirach.server.cluster.NodeHeartbeat;
 import io.mirach.server.cluster.NodeObservations;
@@ -33,7 +32,7 @@ public record SpaceReport(ClusterImage image, NodeObservations seen) {
                     .map(dir -> row(node, dir))
                     .forEach(rows::add);
         }
-        return new DfView(capacity(), provisionedBytes(), rows);
+        return new DfView(capacity(), image.volumes().existingBytes(), rows);
     }
 
     private static DfView.Row row(StorageNode node, NodeHeartbeat.DirUsage dir) {
@@ -81,12 +80,5 @@ public record SpaceReport(ClusterImage image, NodeObservations seen) {
             }
         }
         return new StatusView.Capacity(total, used, available);
-    }
-
-    public long provisionedBytes() {
-        return image.volumes().values().stream()
-                .filter(Volume::exists)
-                .mapToLong(Volume::sizeBytes)
-                .sum();
     }
 }

@@ -72,12 +72,12 @@ public record WatchAdmin(
         }
         VolumeHealth health = health();
         VolumeTable own = leader.image().volumes();
-        List<Problem> problems = health.problems(own.values());
+        List<Problem> problems = health.problems(health.suspects(own));
         return new OverviewView(
                 problems.isEmpty() ? Health.OK : problems.get(0).severity(),
                 problems,
                 recorder.history().current().map(sample -> sample.ofVolumes(own::containsKey)),
-                health.counts(own.values()),
+                health.counts(own),
                 Optional.empty());
     }
 
