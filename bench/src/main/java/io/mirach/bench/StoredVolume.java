@@ -135,7 +135,6 @@ final class StoredVolume implements AutoCloseable {
         ByteBuf data = known.run(content, blockCount);
         try {
             segment.append(data);
-            batch.putLoggedRun(segment.number(), segmentBytes, HEAD, firstBlock, blockCount);
             for (int i = 0; i < blockCount; i++, segmentBytes += Block.BYTES) {
                 LoggedBlock place =
                         new LoggedBlock(known.crc(content + i), segment.number(), segmentBytes);

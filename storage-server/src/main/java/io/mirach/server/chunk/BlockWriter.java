@@ -178,9 +178,6 @@ final class BlockWriter {
         int index = data.readerIndex();
         int left = data.readableBytes();
         long offsetBytes = write.offsetBytes();
-        if (place.isKnown()) {
-            putRun(volume, write, place);
-        }
         for (int crc : write.crcs()) {
             long block = Block.indexOf(offsetBytes);
             int inBlock = (int) (offsetBytes & (Block.BYTES - 1));
@@ -200,22 +197,6 @@ final class BlockWriter {
             index += length;
             left -= length;
             offsetBytes += length;
-        }
-    }
-
-    /** Notes where the whole blocks of a write lie. */
-    private void putRun(VolumeState volume, ChunkCommand.Write write, DataPlace place) {
-        long offsetBytes = write.offsetBytes();
-        long firstWhole = Block.indexOf(offsetBytes + Block.BYTES - 1);
-        long endWhole = Block.indexOf(offsetBytes + write.data().readableBytes());
-        int index = write.data().readerIndex() + (int) ((firstWhole << Block.SHIFT) - offsetBytes);
-        if (firstWhole < endWhole) {
-            batch.putLoggedRun(
-                    place.segment(),
-                    place.offsetOf(index),
-                    volume.volume().head(),
-                    firstWhole,
-                    (int) (endWhole - firstWhole));
         }
     }
 

@@ -16,13 +16,13 @@ import io.mirach.server.store.format.ChunkKeys;
 import io.mirach.server.store.format.ExtentRecord;
 import io.mirach.server.store.format.LayerRecord;
 import io.mirach.server.store.format.LoggedBlock;
-import io.mirach.server.store.format.LoggedRun;
 import io.mirach.server.store.format.SnapshotRecord;
 import io.mirach.server.store.format.VolumeRecord;
 import io.mirach.server.store.format.WriteWindow;
 import io.mirach.server.store.read.CachedExtents;
 import io.mirach.server.store.rocks.GroupPosition;
 import io.mirach.server.store.segment.LoggedStripes;
+import io.mirach.server.store.segment.NewRuns;
 import io.mirach.server.store.segment.PlacedBlock;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -50,6 +50,7 @@ public final class ChunkBatch implements AutoCloseable {
     private final ByteBuffer value = ByteBuffer.allocateDirect(BlockValue.BYTES);
     private final ByteBuf record = Unpooled.buffer();
     private final LoggedStripes stripes;
+    private final NewRuns runs;
     private final CachedBlocks cached;
     private final CachedExtents extents;
     private final RecordVersion version;
@@ -72,6 +73,7 @@ public final class ChunkBatch implements AutoCloseable {
         this.store = store;
         this.handle = handle;
         this.stripes = stripes;
+        this.runs = new NewRuns(store::isAtLevel4);
         this.cached = cached;
         this.extents = extents;
         this.version = version;
@@ -104,12 +106,16 @@ public final class ChunkBatch implements AutoCloseable {
     }
 
     /**
-     * Stores a block by where it lies in the log: in a run that is put too, and in a segment that
-     * is kept.
+     * Stores a block by where it lies: at a place that no block has had, in a segment that is kept.
      *
      * @param isHeld whether the layer holds a value or a marker of the block already
      */
     public void putLoggedBlock(LayerId layer, long block, LoggedBlock place, boolean isHeld) {
+        runs.add(layer.value(), block, place);
+        putPlace(layer, block, place, isHeld);
+    }
+
+    private void putPlace(LayerId layer, long block, LoggedBlock place, boolean isHeld) {
         if (replace(layer, block, place) == null && isHeld) {
             change(() -> batch.delete(handle, ChunkKeys.block(key, layer.value(), block)));
         }
@@ -124,7 +130,7 @@ public final class ChunkBatch implements AutoCloseable {
     public boolean share(LayerId from, LayerId to, long block, boolean isHeld) {
         LoggedBlock place = store.isAtLevel4() ? stripes.place(from.value(), block) : null;
         if (place != null) {
-            putLoggedBlock(to, block, place, isHeld);
+            putPlace(to, block, place, isHeld);
             stripes.shares(to.value(), block, place.segment());
         }
         return place != null;
@@ -146,17 +152,11 @@ public final class ChunkBatch implements AutoCloseable {
         return block.place().equals(stripes.place(block.layer().value(), block.block()));
     }
 
-    /** Such a block lies in another segment from now on, in a run that is put too. */
+    /** Such a block lies in another segment from now on. */
     void move(PlacedBlock block, LoggedBlock to) {
+        runs.add(block.layer().value(), block.block(), to);
         stripes.setPlace(block.layer().value(), block.block(), to);
         cached.moved(block.layer().value(), block.block(), block.place(), to);
-    }
-
-    /** Remembers which blocks lie in the log from an offset of a segment on. */
-    public void putLoggedRun(
-            long segment, long offset, LayerId layer, long firstBlock, int blockCount) {
-        LoggedRun run = new LoggedRun(segment, offset, layer.value(), firstBlock, blockCount);
-        change(() -> batch.put(handle, run.key(), run.value()));
     }
 
     /** Hides an older layer's block behind zeroes. */
@@ -350,20 +350,25 @@ public final class ChunkBatch implements AutoCloseable {
      * stays. A crash may undo it.
      */
     public void commitRepair() {
-        change(() -> stripes.addTo(batch, handle));
+        putPlaces();
         changingSealed(() -> store.commitRepair(batch));
         committed();
     }
 
     /** Applies everything, together with the position of the entry that says so. */
     public void commit(LogPosition position) {
-        change(() -> stripes.addTo(batch, handle));
+        putPlaces();
         change(() -> batch.put(handle, ChunkKeys.position(), GroupPosition.encode(position)));
         journal.commit(position.index());
         change(() -> journal.addTo(batch, handle));
         changingSealed(() -> store.commit(batch, position));
         journal.written();
         committed();
+    }
+
+    private void putPlaces() {
+        change(() -> stripes.addTo(batch, handle));
+        change(() -> runs.addTo(batch, handle));
     }
 
     private void committed() {
@@ -382,6 +387,7 @@ public final class ChunkBatch implements AutoCloseable {
     public void close() {
         batch.clear();
         stripes.end();
+        runs.end();
         version.end();
         journal.end();
         reclaims = false;

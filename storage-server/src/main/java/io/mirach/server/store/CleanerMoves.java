@@ -35,7 +35,7 @@ record CleanerMoves(ChunkStore store, ColumnFamily family, KeptSegments segments
             read(parts, this::storeAsValues);
             return;
         }
-        try (CopiedSegment segment = store.inPlace().newSegment()) {
+        try (CopiedSegment segment = store.inPlace().newSegment(true)) {
             read(parts, (part, data) -> writing(() -> segment.append(data)));
             // RocksDB may flush at any time.
             writing(segment::awaitSync);
@@ -100,25 +100,11 @@ record CleanerMoves(ChunkStore store, ColumnFamily family, KeptSegments segments
 
     private void refer(List<PlacedBlock> part, long segment, long offset) {
         try (ChunkBatch batch = store.begin()) {
-            PlacedBlock first = part.get(0);
-            for (int k = 0; k < part.size(); k++) {
-                PlacedBlock each = part.get(k);
+            for (PlacedBlock each : part) {
                 if (batch.isStillThere(each)) {
                     batch.move(
                             each,
                             new LoggedBlock(each.place().crc(), segment, offset + each.index()));
-                }
-                PlacedBlock next = k + 1 < part.size() ? part.get(k + 1) : null;
-                if (next == null
-                        || !next.layer().equals(each.layer())
-                        || next.block() != each.block() + 1) {
-                    batch.putLoggedRun(
-                            segment,
-                            offset + first.index(),
-                            first.layer(),
-                            first.block(),
-                            (int) (each.block() - first.block()) + 1);
-                    first = next;
                 }
             }
             batch.commitRepair();

@@ -112,12 +112,17 @@ public final class InPlaceCopy implements CopyTarget {
 
     @Override
     public CopiedSegment newSegment() {
+        return newSegment(false);
+    }
+
+    /** See {@link CopiedSegment}. */
+    CopiedSegment newSegment(boolean paced) {
         // Only while the store is open: its folder goes when it is dropped.
         return family.call(
                 "copy",
                 (db, handle) -> {
                     family.requireWritable("copy");
-                    return segments.create(cleaner::isKnown);
+                    return segments.create(cleaner::isKnown, paced);
                 });
     }
 
@@ -160,14 +165,6 @@ public final class InPlaceCopy implements CopyTarget {
         int bit = -1;
         for (LoggedBlock place : piece.places()) {
             bit = brought.nextSetBit(bit + 1);
-            if (bit == 0 || !brought.get(bit - 1)) {
-                batch.putLoggedRun(
-                        place.segment(),
-                        place.offset(),
-                        layer,
-                        first + bit,
-                        brought.nextClearBit(bit) - bit);
-            }
             boolean isHeld = own.isPresent(bit) || own.isZero(bit);
             batch.putLoggedBlock(layer, first + bit, place, isHeld);
             own.setPresent(bit, index);

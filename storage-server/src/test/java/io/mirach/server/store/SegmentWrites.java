@@ -21,7 +21,6 @@ final class SegmentWrites implements AutoCloseable {
         ByteBuf data = Unpooled.wrappedBuffer(new byte[Block.BYTES]).setInt(0, version);
         segment.append(data);
         int crc = Checksum.of(data, 0, Block.BYTES);
-        batch.putLoggedRun(segment.number(), bytes, layer, block, 1);
         batch.putLoggedBlock(layer, block, new LoggedBlock(crc, segment.number(), bytes), true);
         bytes += Block.BYTES;
     }

@@ -7,6 +7,7 @@ import io.mirach.model.Slot;
 import io.mirach.model.VolumeId;
 import io.mirach.server.store.format.BlockValue;
 import io.mirach.server.store.format.ChunkKeys;
+import io.mirach.server.store.format.LoggedRun;
 import io.mirach.server.store.format.LoggedStripe;
 import io.mirach.server.store.rocks.RecordScan;
 import io.mirach.server.store.segment.LoggedStripes;
@@ -223,6 +224,22 @@ public final class StoreTampering {
             }
         }
         throw new AssertionError("there is no block");
+    }
+
+    static List<List<LoggedRun>> runRecords(Path dir, UUID group) {
+        List<List<LoggedRun>> records = new ArrayList<>();
+        change(
+                dir,
+                group,
+                (db, handle) -> {
+                    try (RocksIterator each = db.newIterator(handle)) {
+                        each.seek(ChunkKeys.first(ChunkKeys.LOGGED_RUN));
+                        for (; RecordScan.isAt(each, ChunkKeys.LOGGED_RUN); each.next()) {
+                            records.add(LoggedRun.decode(each.value()));
+                        }
+                    }
+                });
+        return records;
     }
 
     /** Adds what builds between releases noted of a large write. */

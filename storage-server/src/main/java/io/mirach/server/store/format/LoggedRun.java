@@ -1,37 +1,43 @@
 package io.mirach.server.store.format;
 
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
- * Blocks of one write that lay one behind the other in a segment of the Raft log when they were
- * written. Which of them still are what they were then, only their own values say.
+ * Blocks in a row that came to lie in a segment. Whether they still do, only the records of their
+ * stripes say. A record has runs of one segment, and below level 4 only one.
  *
- * @param offset of the first block's data in the segment
+ * <pre>
+ * key: the segment, and the offset of the first block's data
+ * per run:
+ *   u64 layer
+ *   u64 first block
+ *   u32 blocks
+ * </pre>
  */
-public record LoggedRun(long segment, long offset, long layer, long firstBlock, int blockCount) {
-    private static final int VALUE_BYTES = Long.BYTES + Long.BYTES + Integer.BYTES;
+public record LoggedRun(long layer, long firstBlock, int blockCount) {
+    /** With more, RocksDB would put the record into a blob file. */
+    public static final int MAX_PER_RECORD = 48;
 
-    public static LoggedRun decode(byte[] key, byte[] value) {
-        ByteBuffer fields = ChunkKeys.fields(key);
-        ByteBuffer in = ByteBuffer.wrap(value);
-        return new LoggedRun(
-                fields.getLong(),
-                Integer.toUnsignedLong(fields.getInt()),
-                in.getLong(),
-                in.getLong(),
-                in.getInt());
+    private static final int BYTES = Long.BYTES + Long.BYTES + Integer.BYTES;
+
+    public static long segment(byte[] key) {
+        return ChunkKeys.fields(key).getLong();
     }
 
-    public byte[] key() {
-        return ChunkKeys.loggedRun(segment, offset);
+    public static List<LoggedRun> decode(byte[] value) {
+        List<LoggedRun> runs = new ArrayList<>();
+        for (ByteBuffer in = ByteBuffer.wrap(value); in.hasRemaining(); ) {
+            runs.add(new LoggedRun(in.getLong(), in.getLong(), in.getInt()));
+        }
+        return runs;
     }
 
-    public byte[] value() {
-        return ByteBuffer.allocate(VALUE_BYTES)
-                .putLong(layer)
-                .putLong(firstBlock)
-                .putInt(blockCount)
-                .array();
+    public static byte[] encode(List<LoggedRun> runs) {
+        ByteBuffer out = ByteBuffer.allocate(runs.size() * BYTES);
+        runs.forEach(run -> out.putLong(run.layer).putLong(run.firstBlock).putInt(run.blockCount));
+        return out.array();
     }
 
     public long endBlock() {

@@ -18,9 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A segment that no log ever had, while a copy or the cleaner fills it with the data of blocks,
- * past the page cache. Once it is closed, it is read and cleaned like any kept segment. Confined to
- * one thread.
+ * A segment that no log ever had, while a copy or the cleaner fills it with the data of blocks.
+ * Once it is closed, it is read and cleaned like any kept segment. Confined to one thread.
  */
 public final class CopiedSegment implements AutoCloseable {
     /** Beyond the index of any entry, by which the log numbers its segments. */
@@ -35,12 +34,16 @@ public final class CopiedSegment implements AutoCloseable {
     private final Runnable onClose;
     private final FutureTask<Void> sync = new FutureTask<>(this::sync);
 
-    CopiedSegment(long number, Path path, Runnable onClose) throws IOException {
+    /**
+     * @param paced each append waits for the disk, past the page cache, so that no sync of a log
+     *     waits behind the whole segment. That is a third slower.
+     */
+    CopiedSegment(long number, Path path, boolean paced, Runnable onClose) throws IOException {
         this.number = number;
         this.path = path;
         this.onClose = onClose;
         Files.createFile(path);
-        Optional<FileChannel> uncached = DurableFiles.openUncached(path);
+        Optional<FileChannel> uncached = paced ? DurableFiles.openUncached(path) : Optional.empty();
         this.file =
                 uncached.isPresent()
                         ? uncached.get()
@@ -58,7 +61,7 @@ public final class CopiedSegment implements AutoCloseable {
     /** Borrows the data, which is whole blocks. */
     public void append(ByteBuf data) {
         int bytes = data.readableBytes();
-        // A copy, since such a write must begin at a page of the memory.
+        // A copy, since a write past the page cache must begin at a page of the memory.
         ByteBuf padded = ByteBufAllocator.DEFAULT.directBuffer(bytes + 2 * PAGE_BYTES);
         try {
             ByteBuffer aligned =

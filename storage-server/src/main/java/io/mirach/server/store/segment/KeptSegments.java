@@ -122,8 +122,9 @@ public final class KeptSegments {
      * Begins a segment for a copy, or for the cleaner.
      *
      * @param isKnown whether records name a segment; after a crash they may outlast its file
+     * @param paced see {@link CopiedSegment}
      */
-    public synchronized CopiedSegment create(LongPredicate isKnown) {
+    public synchronized CopiedSegment create(LongPredicate isKnown, boolean paced) {
         while (isKnown.test(nextCopied)) {
             nextCopied++;
         }
@@ -136,7 +137,8 @@ public final class KeptSegments {
                 files.sync(family);
                 hasDurableFolder = true;
             }
-            CopiedSegment segment = new CopiedSegment(number, path, () -> filling.remove(number));
+            CopiedSegment segment =
+                    new CopiedSegment(number, path, paced, () -> filling.remove(number));
             count.incrementAndGet();
             liveBlocks.add(number, 0);
             return segment;

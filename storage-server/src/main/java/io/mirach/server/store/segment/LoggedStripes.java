@@ -8,6 +8,7 @@ import io.mirach.server.store.format.LoggedStripe;
 import io.mirach.server.store.rocks.ColumnFamily;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -165,7 +166,8 @@ public final class LoggedStripes {
             batch.put(
                     handle,
                     ChunkKeys.sharedRun(each.segment, each.layer, each.number),
-                    new LoggedRun(each.segment, 0, each.layer, first, LoggedStripe.BLOCKS).value());
+                    LoggedRun.encode(
+                            List.of(new LoggedRun(each.layer, first, LoggedStripe.BLOCKS))));
         }
         if (!open.isEmpty()) {
             version.begin();

@@ -44,16 +44,12 @@ final class SegmentContents {
                             RocksIterator iterator = db.newIterator(handle, options)) {
                         iterator.seek(ChunkKeys.loggedRun(segment, 0));
                         if (RecordScan.isAt(iterator, ChunkKeys.LOGGED_RUN)) {
-                            return OptionalLong.of(run(iterator).segment());
+                            return OptionalLong.of(LoggedRun.segment(iterator.key()));
                         }
                         iterator.status();
                         return OptionalLong.empty();
                     }
                 });
-    }
-
-    private static LoggedRun run(RocksIterator iterator) {
-        return LoggedRun.decode(iterator.key(), iterator.value());
     }
 
     /** The blocks that still lie in a segment. Their indexes are 0. */
@@ -83,16 +79,19 @@ final class SegmentContents {
                             RocksIterator iterator = db.newIterator(handle, options)) {
                         iterator.seek(ChunkKeys.loggedRun(segment, 0));
                         for (; iterator.isValid(); iterator.next()) {
-                            LoggedRun run = run(iterator);
-                            long last = LoggedStripe.number(run.endBlock() - 1);
-                            for (long i = LoggedStripe.number(run.firstBlock()); i <= last; i++) {
-                                found.add(new Stripe(run.layer(), i));
-                            }
+                            LoggedRun.decode(iterator.value()).forEach(run -> add(run, found));
                         }
                         iterator.status();
                     }
                     return found;
                 });
+    }
+
+    private static void add(LoggedRun run, Set<Stripe> stripes) {
+        long last = LoggedStripe.number(run.endBlock() - 1);
+        for (long number = LoggedStripe.number(run.firstBlock()); number <= last; number++) {
+            stripes.add(new Stripe(run.layer(), number));
+        }
     }
 
     /** RocksDB's cache is for what clients need. */
