@@ -39,7 +39,8 @@ serve() { # NAME COMMAND...; NAME is a kind of server, perhaps with a dash and a
 
 start() { # node|gateway NAME; its configuration comes on standard input
     { echo "name: $2" && cat; } >"$2.yaml"
-    serve "$2" "$mirach" "$1" start --config "$2.yaml"
+    # shellcheck disable=SC2046 # they are words
+    serve "$2" $([ "$1" != node ] || echo "${UNDER:-}") "$mirach" "$1" start --config "$2.yaml"
 }
 
 await() { # COMMAND...

@@ -43,8 +43,10 @@ public final class SegmentCleaner {
     private static final int SEGMENT_BLOCKS = KeptSegments.SEGMENT_BYTES / Block.BYTES;
     // As much as is written between two checkpoints: so it keeps pace up to LITTLE.
     private static final long MOVED_BYTES_PER_CHECKPOINT = 256 << 20;
-    // Bytes of segments for each byte that lives. Below it, only empty ones go after a checkpoint.
-    private static final double GOAL = 2;
+    // Of the live bytes. With less garbage, only empty segments go after a checkpoint.
+    private static final int GARBAGE_PART = 3;
+    // On top: about what the log holds, and what waits for a flush. No move would free that.
+    private static final long UNCLEANABLE_BYTES = 768 << 20;
     // Of a segment. What lives beyond it is not worth its move.
     private static final double LITTLE = 0.5;
     private static final double LITTLE_WHEN_SCARCE = 0.7;
@@ -161,6 +163,11 @@ public final class SegmentCleaner {
                         }
                     });
         }
+    }
+
+    /** What the segments may take before blocks are moved for space. */
+    static long goalBytes(long liveBytes) {
+        return liveBytes + Math.min(liveBytes, liveBytes / GARBAGE_PART + UNCLEANABLE_BYTES);
     }
 
     /** See {@link KeptSegments#bytes}. */
@@ -298,7 +305,7 @@ public final class SegmentCleaner {
 
         private boolean isWithinGoal() {
             long going = (long) (dead.size() + emptying.size()) * KeptSegments.SEGMENT_BYTES;
-            return segments.bytes() - going <= GOAL * liveBlocks.total() * Block.BYTES;
+            return segments.bytes() - going <= goalBytes(liveBlocks.total() * Block.BYTES);
         }
 
         private void lookAt(long segment) throws IOException {
