@@ -11,6 +11,8 @@ import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.net.Proxy;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -123,6 +125,7 @@ public final class StartRehearsal {
                 }) {
             command(question);
         }
+        openConsole();
         command(
                 "bench",
                 "--create",
@@ -131,6 +134,15 @@ public final class StartRehearsal {
                 "--warmup=0",
                 "--runtime=1",
                 "--jobs=randwrite-4k-qd32,randread-4k-qd1,seqwrite-128k-qd4");
+    }
+
+    /** Asks what a browser asks first. */
+    private void openConsole() throws IOException {
+        for (String path :
+                List.of("", "v1/session", "v1/overview", "v1/projects", "v1/search/volumes")) {
+            URI uri = URI.create("http://" + settings.httpAddresses().get(0) + "/" + path);
+            uri.toURL().openConnection(Proxy.NO_PROXY).getInputStream().close();
+        }
     }
 
     private int command(String... words) {

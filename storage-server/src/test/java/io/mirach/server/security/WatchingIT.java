@@ -165,6 +165,10 @@ class WatchingIT {
     void volumesAreFilteredSortedAndPaged() throws Exception {
         assertThat(found(admin, "q=&tag=&sort=&count="))
                 .isEqualTo("blue-copy blue-db red-copy red-db red-web");
+        assertThat(found(admin, "skip=1&count=2")).isEqualTo("blue-db red-copy");
+        assertThat(get(red, "search/volumes?count=1", FoundVolumes.class))
+                .extracting(FoundVolumes::total, FoundVolumes::matching)
+                .containsExactly(3, 3);
         assertThat(found(admin, "q=DB+orders")).isEqualTo("red-db");
         assertThat(found(admin, "tag=tier%3Dgold")).isEqualTo("blue-db red-db");
         assertThat(found(admin, "tag=tier&tag=claim%3DOrders%3D1")).isEqualTo("red-db");

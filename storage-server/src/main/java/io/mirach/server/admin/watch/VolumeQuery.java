@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Stream;
 
 /** Which volumes a search is for, and in which order. Immutable. */
 public final class VolumeQuery {
@@ -49,7 +50,24 @@ public final class VolumeQuery {
         return order;
     }
 
-    boolean matches(Volume volume, Function<Volume, Health> healthOf) {
+    /** Whether it asks for all volumes by name, as the console does first. */
+    boolean isPlainList() {
+        return order == Order.NAME
+                && !reverse
+                && words.all().isEmpty()
+                && project.isEmpty()
+                && tags.isEmpty()
+                && health.isEmpty();
+    }
+
+    /** Of a plain list, only those up to the end of its page. */
+    List<Volume> matching(Stream<Volume> byName, Function<Volume, Health> healthOf) {
+        return isPlainList()
+                ? byName.limit(Math.min(skip, Integer.MAX_VALUE) + count).toList()
+                : byName.filter(volume -> matches(volume, healthOf)).toList();
+    }
+
+    private boolean matches(Volume volume, Function<Volume, Health> healthOf) {
         Map<String, String> its = volume.lifecycle().labels().tags();
         for (String[] tag : tags) {
             String value = its.get(tag[0]);

@@ -166,9 +166,9 @@ public record WatchAdmin(
     public FoundVolumes search(VolumeQuery query) throws InterruptedException {
         VolumeHealth health = health();
         ClusterImage image = leader.image();
-        List<Volume> all = image.volumes().byNameFrom("").filter(Volume::exists).toList();
+        int all = image.volumes().existing();
         List<Volume> matching =
-                all.stream().filter(volume -> query.matches(volume, health::of)).toList();
+                query.matching(image.volumes().byNameFrom("").filter(Volume::exists), health::of);
         Optional<Sample> sample = recorder.history().current();
         Function<Volume, Optional<LoadView>> load =
                 volume -> sample.map(now -> now.ofVolume(volume.id()));
@@ -188,8 +188,8 @@ public record WatchAdmin(
             page = sorted.get();
         }
         return new FoundVolumes(
-                all.size(),
-                matching.size(),
+                all,
+                query.isPlainList() ? all : matching.size(),
                 counts.oldestAgeMs(page),
                 page.stream()
                         .map(volume -> row(image, volume, health.of(volume), load.apply(volume)))
