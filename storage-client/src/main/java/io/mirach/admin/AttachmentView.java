@@ -16,7 +16,8 @@ import java.util.Optional;
  * @param revokedBecause why it was taken from its holder; empty if it was not
  * @param migration the live migration that the holder takes part in
  * @param nbdUris where the volume is served, with its export name; empty if the gateway is not
- *     known
+ *     known, or holds it for a host
+ * @param nqn the host that the gateway holds it for, under a host order
  */
 public record AttachmentView(
         String volume,
@@ -30,7 +31,8 @@ public record AttachmentView(
         long expiresInMs,
         String revokedBecause,
         Optional<MigrationView> migration,
-        List<String> nbdUris) {
+        List<String> nbdUris,
+        Optional<String> nqn) {
     /**
      * A live migration under way.
      *
@@ -48,5 +50,35 @@ public record AttachmentView(
         revokedBecause = Objects.requireNonNullElse(revokedBecause, "");
         Objects.requireNonNull(migration, "migration");
         nbdUris = List.copyOf(nbdUris);
+    }
+
+    /** The holder's own. */
+    public AttachmentView(
+            String volume,
+            long epoch,
+            Attachment.Mode mode,
+            String gateway,
+            String host,
+            Attachment.State state,
+            long grantedAtMs,
+            long ageMs,
+            long expiresInMs,
+            String revokedBecause,
+            Optional<MigrationView> migration,
+            List<String> nbdUris) {
+        this(
+                volume,
+                epoch,
+                mode,
+                gateway,
+                host,
+                state,
+                grantedAtMs,
+                ageMs,
+                expiresInMs,
+                revokedBecause,
+                migration,
+                nbdUris,
+                Optional.empty());
     }
 }

@@ -13,6 +13,7 @@ import java.util.Optional;
  * @param ended the exports that were taken from it, until it offers them again
  * @param volumes the volumes that it holds attached, by name
  * @param httpAddress {@code host:port} where it serves metrics, if it does and is up
+ * @param nvmeUris where it serves NVMe/TCP
  */
 public record GatewayView(
         String name,
@@ -22,7 +23,8 @@ public record GatewayView(
         long lastSeenMs,
         List<String> volumes,
         List<EndedExport> ended,
-        Optional<String> httpAddress) {
+        Optional<String> httpAddress,
+        List<String> nvmeUris) {
     /** Whether a gateway still announces itself. */
     public enum State {
         UP,
@@ -38,6 +40,20 @@ public record GatewayView(
         ended = List.copyOf(ended);
         // Nodes of before do not tell.
         httpAddress = Objects.requireNonNullElse(httpAddress, Optional.empty());
+        nvmeUris = nvmeUris == null ? List.of() : List.copyOf(nvmeUris);
+    }
+
+    /** One that serves NBD alone. */
+    public GatewayView(
+            String name,
+            String host,
+            List<String> nbdUris,
+            State state,
+            long lastSeenMs,
+            List<String> volumes,
+            List<EndedExport> ended,
+            Optional<String> httpAddress) {
+        this(name, host, nbdUris, state, lastSeenMs, volumes, ended, httpAddress, List.of());
     }
 
     /** One that serves no metrics. */
@@ -54,6 +70,6 @@ public record GatewayView(
 
     public GatewayView withoutEnded() {
         return new GatewayView(
-                name, host, nbdUris, state, lastSeenMs, volumes, List.of(), httpAddress);
+                name, host, nbdUris, state, lastSeenMs, volumes, List.of(), httpAddress, nvmeUris);
     }
 }

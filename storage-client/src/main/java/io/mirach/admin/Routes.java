@@ -262,6 +262,15 @@ public final class Routes {
     /** GET array of {@link AttachmentView}. */
     public static final String ATTACHMENTS = "/v1/attachments";
 
+    /** GET array of {@link HostOrderView}. */
+    public static final String HOSTS = "/v1/hosts";
+
+    /** POST {@link HostOrderRequest} -> {@link HostOrderView}. */
+    public static final String VOLUME_HOSTS = "/v1/volumes/{name}/hosts";
+
+    /** DELETE -> 204, once the host is fenced. */
+    public static final String VOLUME_HOST = "/v1/volumes/{name}/hosts/{host}";
+
     /** GET array of {@link GatewayView}. */
     public static final String GATEWAYS = "/v1/gateways";
 

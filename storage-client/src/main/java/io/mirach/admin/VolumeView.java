@@ -27,6 +27,7 @@ import java.util.stream.Stream;
  * @param labels its project and tags
  * @param schedule when snapshots are taken by themselves
  * @param parent of a clone that depends on one
+ * @param hosts the orders to offer it over NVMe/TCP, by host
  */
 public record VolumeView(
         long id,
@@ -45,7 +46,8 @@ public record VolumeView(
         Optional<Long> resizingToBytes,
         VolumeLabels labels,
         Optional<SnapshotSchedule> schedule,
-        Optional<ParentView> parent) {
+        Optional<ParentView> parent,
+        List<HostOrderView> hosts) {
     public VolumeView {
         Objects.requireNonNull(name, "name");
         Objects.requireNonNull(allocatedBytes, "allocatedBytes");
@@ -58,12 +60,53 @@ public record VolumeView(
         labels = Objects.requireNonNullElse(labels, VolumeLabels.NONE);
         resizingToBytes = Objects.requireNonNullElse(resizingToBytes, Optional.empty());
         parent = Objects.requireNonNullElse(parent, Optional.empty());
+        hosts = hosts == null ? List.of() : List.copyOf(hosts);
     }
 
-    /** The attachment of that gateway; of several, the newest. */
+    /** Without host orders. */
+    public VolumeView(
+            long id,
+            String name,
+            long sizeBytes,
+            int extentBytes,
+            OptionalLong allocatedBytes,
+            Volume.State state,
+            long createdAtMs,
+            boolean strictReads,
+            List<Integer> placementGroups,
+            List<AttachmentView> attachments,
+            List<ExportView> exports,
+            int snapshots,
+            IoLimits limits,
+            Optional<Long> resizingToBytes,
+            VolumeLabels labels,
+            Optional<SnapshotSchedule> schedule,
+            Optional<ParentView> parent) {
+        this(
+                id,
+                name,
+                sizeBytes,
+                extentBytes,
+                allocatedBytes,
+                state,
+                createdAtMs,
+                strictReads,
+                placementGroups,
+                attachments,
+                exports,
+                snapshots,
+                limits,
+                resizingToBytes,
+                labels,
+                schedule,
+                parent,
+                List.of());
+    }
+
+    /** That gateway's own attachment; of several, the newest. */
     public Optional<AttachmentView> attachmentAt(String gateway) {
         return attachments.stream()
-                .filter(a -> a.gateway().equals(gateway))
+                .filter(a -> a.gateway().equals(gateway) && a.nqn().isEmpty())
                 .reduce((older, newer) -> newer);
     }
 
@@ -71,7 +114,11 @@ public record VolumeView(
     public List<String> gateways() {
         return Stream.concat(
                         attachments.stream().map(AttachmentView::gateway),
-                        exports.stream().map(ExportView::gateway))
+                        Stream.concat(
+                                exports.stream().map(ExportView::gateway),
+                                hosts.stream()
+                                        .flatMap(order -> order.paths().stream())
+                                        .map(HostOrderView.PathView::gateway)))
                 .distinct()
                 .toList();
     }

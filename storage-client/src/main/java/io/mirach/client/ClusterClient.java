@@ -8,7 +8,9 @@ import io.mirach.client.transport.RoundTrips;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
+import io.mirach.model.Epoch;
 import io.mirach.model.Gateway;
+import io.mirach.model.HostOrder;
 import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotName;
 import io.mirach.model.StorageNode;
@@ -28,6 +30,7 @@ import io.mirach.protocol.cluster.MapScope;
 import io.mirach.protocol.cluster.RegisterGateway;
 import io.mirach.protocol.cluster.RenewAttachments;
 import io.mirach.protocol.cluster.Renewal;
+import io.mirach.protocol.cluster.TakeOver;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.EventLoop;
@@ -71,6 +74,7 @@ final class ClusterClient implements MirachClient {
     private volatile boolean closed;
     private volatile Optional<String> place = Optional.empty();
     private volatile Supplier<List<GatewayRun.Served>> serving = List::of;
+    private volatile Supplier<List<GatewayRun.Path>> paths = List::of;
     // Confined to the map thread.
     private Map<String, StorageNode> lookedUp = Map.of();
 
@@ -157,6 +161,11 @@ final class ClusterClient implements MirachClient {
     }
 
     @Override
+    public void tellPaths(Supplier<List<GatewayRun.Path>> paths) {
+        this.paths = paths;
+    }
+
+    @Override
     public AutoCloseable onImage(Consumer<ClusterImage> listener) {
         return map.onImage(listener);
     }
@@ -203,9 +212,27 @@ final class ClusterClient implements MirachClient {
                         options.migrationWindow().toMillis(),
                         ClusterLevel.TOLD,
                         place);
+        return granted(Opcode.ATTACH, request);
+    }
+
+    @Override
+    public CompletableFuture<AttachedVolume> takeOver(HostOrder order, Optional<Epoch> replaces) {
+        TakeOver request =
+                new TakeOver(
+                        order.volume(),
+                        order.subsystem(),
+                        replaces,
+                        config.gateway(),
+                        config.host(),
+                        config.ownerSecret(),
+                        place);
+        return granted(Opcode.TAKE_OVER, request).thenApply(session -> session);
+    }
+
+    private CompletableFuture<AttachedSession> granted(Opcode opcode, Object request) {
         CompletableFuture<AttachedSession> result = new CompletableFuture<>();
         // One attempt as long as all may take: asking again would start over with a new epoch.
-        meta(Opcode.ATTACH, request, config.attachTimeout(), config.attachTimeout())
+        meta(opcode, request, config.attachTimeout(), config.attachTimeout())
                 .thenApply(reply -> JsonBody.decode(reply, AttachReply.class))
                 .thenCompose(this::begin)
                 .whenComplete(
@@ -260,7 +287,9 @@ final class ClusterClient implements MirachClient {
                 new AttachedSession(
                         life,
                         calls,
-                        config,
+                        attachment.nqn().isPresent()
+                                ? config.withRequestTimeout(Duration.ZERO)
+                                : config,
                         allocator,
                         timer,
                         abandonedBytes,
@@ -362,7 +391,7 @@ final class ClusterClient implements MirachClient {
                                         ? OptionalInt.empty()
                                         : OptionalInt.of(plainClients),
                                 routing.stalls(),
-                                place.map(at -> new GatewayRun(at, serving.get()))),
+                                place.map(at -> new GatewayRun(at, serving.get(), paths.get()))),
                         REGISTER_TIMEOUT,
                         REGISTER_TIMEOUT)
                 .thenAccept(ByteBuf::release);

@@ -3,10 +3,14 @@ package io.mirach.client;
 import io.mirach.client.transport.RoundTrips;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.Epoch;
 import io.mirach.model.Gateway;
+import io.mirach.model.HostOrder;
 import io.mirach.model.SnapshotName;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
 import io.mirach.protocol.cluster.EndedExport;
 import io.mirach.protocol.cluster.GatewayRun;
 import io.mirach.protocol.cluster.MapScope;
@@ -106,6 +110,17 @@ public interface MirachClient extends AutoCloseable {
     CompletableFuture<AttachedVolume> attach(String volume, AttachOptions options);
 
     /**
+     * Gets a host's attachment for this gateway; see {@link io.mirach.protocol.cluster.TakeOver}.
+     * Its requests have no time limit, since the host has its own.
+     *
+     * @param replaces the epoch that is held for that host, if one is
+     */
+    default CompletableFuture<AttachedVolume> takeOver(HostOrder order, Optional<Epoch> replaces) {
+        return CompletableFuture.failedFuture(
+                new MirachException(ErrorCode.UNSUPPORTED_VERSION, "this client serves no hosts"));
+    }
+
+    /**
      * Opens a snapshot for reading, which takes no attachment and needs none: it never changes.
      * Fails with NO_SUCH_VOLUME, NO_SUCH_SNAPSHOT or SNAPSHOT_NOT_READY.
      */
@@ -119,6 +134,9 @@ public interface MirachClient extends AutoCloseable {
      * {@link GatewayRun}.
      */
     default void runsAt(String place, Supplier<List<GatewayRun.Served>> serving) {}
+
+    /** From now on, announcements tell of these paths too. */
+    default void tellPaths(Supplier<List<GatewayRun.Path>> paths) {}
 
     /** Announces a gateway; repeat every few seconds while it lives. */
     default CompletableFuture<Void> registerGateway(Gateway gateway) {

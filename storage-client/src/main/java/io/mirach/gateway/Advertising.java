@@ -2,6 +2,7 @@ package io.mirach.gateway;
 
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.model.NbdUri;
+import io.mirach.model.NvmeAddress;
 import io.mirach.nbd.NbdAddress;
 import io.mirach.protocol.HttpEndpoint;
 import java.io.IOException;
@@ -58,6 +59,18 @@ final class Advertising {
                                         : address.uri())
                 .distinct()
                 .toList();
+    }
+
+    /**
+     * @param bound with the real port
+     */
+    static String uri(GatewayConfig config, NvmeAddress bound) {
+        NbdAddress.Tcp listening = new NbdAddress.Tcp(bound.ip().getHostAddress(), bound.port());
+        return new NvmeAddress(
+                        NvmeAddress.ip(reachable(listening, config.endpoints()).host()),
+                        bound.port(),
+                        bound.plain())
+                .toString();
     }
 
     /**

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -18,15 +19,15 @@ import picocli.CommandLine.Spec;
 /** {@code mirach gateway start}, below the {@code gateway} of the CLI. */
 @Command(
         name = "gateway",
-        description = "Show and run NBD gateways.",
+        description = "Show and run gateways.",
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {GatewayCommand.Start.class, GatewayJoinCommand.class})
 final class GatewayCommand {
     @Command(
             name = "start",
             description = {
-                "Run the NBD gateway of this host until it is told to end (SIGTERM).",
-                "It serves what 'mirach attach' orders and, with auto-attach, every volume by name."
+                "Run the gateway of this host until it is told to end (SIGTERM).",
+                "It serves what 'mirach attach' and 'mirach map' order and, with auto-attach, every volume by name."
                         + " While no node answers, it waits."
             },
             footer = {"", "Example:", "  mirach gateway start --config /etc/mirach/gateway.yaml"})
@@ -57,9 +58,7 @@ final class GatewayCommand {
             OwnAddresses.await(tcpHosts(read), OwnAddresses.LIMIT);
             GatewayProcess gateway = GatewayProcess.start(read, connector);
             Runtime.getRuntime().addShutdownHook(new Thread(() -> endProcess(gateway), "shutdown"));
-            spec.commandLine()
-                    .getOut()
-                    .println("serving " + String.join(" and ", gateway.nbdUris()));
+            spec.commandLine().getOut().println("serving " + String.join(" and ", gateway.uris()));
             spec.commandLine().getOut().flush();
             gateway.showByJmx();
             gateway.awaitClosed();
@@ -87,9 +86,12 @@ final class GatewayCommand {
         }
 
         private static List<String> tcpHosts(GatewayConfig config) {
-            return config.listen().stream()
-                    .filter(NbdAddress.Tcp.class::isInstance)
-                    .map(address -> ((NbdAddress.Tcp) address).host())
+            return Stream.concat(
+                            config.listen().stream()
+                                    .filter(NbdAddress.Tcp.class::isInstance)
+                                    .map(address -> ((NbdAddress.Tcp) address).host()),
+                            config.listenNvme().stream()
+                                    .map(address -> address.ip().getHostAddress()))
                     .toList();
         }
 

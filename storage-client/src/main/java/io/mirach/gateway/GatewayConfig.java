@@ -2,6 +2,7 @@ package io.mirach.gateway;
 
 import io.mirach.client.transport.LoopConfig;
 import io.mirach.client.transport.NodeAddress;
+import io.mirach.model.NvmeAddress;
 import io.mirach.nbd.NbdAddress;
 import io.mirach.nbd.NbdLimits;
 import io.mirach.protocol.HttpEndpoint;
@@ -26,6 +27,7 @@ import java.util.Optional;
  * @param shutdownTimeout how long the requests in flight may take at shutdown
  * @param httpAddress where metrics are served, if anywhere
  * @param advertise how clients reach it over TCP; empty for the addresses that it listens on
+ * @param listenNvme where hosts connect by NVMe/TCP
  */
 public record GatewayConfig(
         String name,
@@ -38,7 +40,8 @@ public record GatewayConfig(
         LoopConfig loops,
         Duration shutdownTimeout,
         List<AdvertisedAddress> advertise,
-        Optional<NodeAddress> httpAddress) {
+        Optional<NodeAddress> httpAddress,
+        List<NvmeAddress> listenNvme) {
     public static final int DEFAULT_THREADS =
             Math.max(1, Math.min(4, Runtime.getRuntime().availableProcessors() / 2));
 
@@ -59,6 +62,7 @@ public record GatewayConfig(
         endpoints = List.copyOf(endpoints);
         listen = List.copyOf(listen);
         advertise = List.copyOf(advertise);
+        listenNvme = List.copyOf(listenNvme);
         if (!name.matches("[A-Za-z0-9][A-Za-z0-9._-]{0,254}")) {
             throw new IllegalArgumentException(
                     "name must match [A-Za-z0-9][A-Za-z0-9._-]*: '" + name + "'");
@@ -66,7 +70,7 @@ public record GatewayConfig(
         if (endpoints.isEmpty()) {
             throw new IllegalArgumentException("endpoints must name at least one node");
         }
-        if (listen.isEmpty()) {
+        if (listen.isEmpty() && listenNvme.isEmpty()) {
             throw new IllegalArgumentException("listen must name at least one address");
         }
         if (!ioTimeout.isZero() && ioTimeout.compareTo(MIN_IO_TIMEOUT) < 0) {

@@ -9,6 +9,7 @@ import io.mirach.client.transport.LoopConfig;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.config.ConfigFile;
 import io.mirach.config.HostName;
+import io.mirach.model.NvmeAddress;
 import io.mirach.nbd.NbdAddress;
 import io.mirach.nbd.NbdLimits;
 import io.mirach.protocol.HttpEndpoint;
@@ -23,7 +24,7 @@ import java.util.Optional;
  * <pre>{@code
  * name: hypervisor-1                 # default: the host's name
  * endpoints: [10.0.0.1:7480]
- * listen: [unix:///run/mirach/nbd.sock, tcp://127.0.0.1:10809]
+ * listen: [unix:///run/mirach/nbd.sock, tcp://127.0.0.1:10809, nvme://127.0.0.1:4420]
  * advertise: hypervisor-1.example    # or HOST:PORT, or a list: how clients reach it over TCP;
  *                                    #   default: what it listens on, and for 0.0.0.0 and [::]
  *                                    #   the address by which this host reaches the nodes
@@ -88,6 +89,7 @@ final class GatewayConfigFile {
                         .flatMap(text -> endpoints(text).stream())
                         .toList(),
                 required("listen", content.listen()).stream()
+                        .filter(text -> !NvmeAddress.isMeant(required("listen", text).strip()))
                         .map(GatewayConfigFile::listenAddress)
                         .toList(),
                 path("state-dir", required("state-dir", content.stateDir())),
@@ -105,7 +107,12 @@ final class GatewayConfigFile {
                 Optional.ofNullable(content.advertise()).orElse(List.of()).stream()
                         .map(GatewayConfigFile::advertised)
                         .toList(),
-                Optional.ofNullable(content.httpAddress()).map(GatewayConfigFile::httpAddress));
+                Optional.ofNullable(content.httpAddress()).map(GatewayConfigFile::httpAddress),
+                content.listen().stream()
+                        .map(String::strip)
+                        .filter(NvmeAddress::isMeant)
+                        .map(GatewayConfigFile::nvmeAddress)
+                        .toList());
     }
 
     /** One, or several with commas between, as {@code --endpoint} takes them. */
@@ -122,6 +129,16 @@ final class GatewayConfigFile {
             return NbdAddress.parse(text.strip());
         } catch (MirachException malformed) {
             throw named("listen", malformed);
+        }
+    }
+
+    private static NvmeAddress nvmeAddress(String text) {
+        try {
+            return NvmeAddress.parse(text);
+        } catch (IllegalArgumentException malformed) {
+            throw new IllegalArgumentException(
+                    "listen: cannot listen on '" + text + "': " + malformed.getMessage(),
+                    malformed);
         }
     }
 

@@ -3,11 +3,16 @@ package io.mirach.gateway;
 import com.codahale.metrics.Counter;
 import com.codahale.metrics.Timer;
 import io.mirach.client.VolumeIo;
+import io.mirach.metrics.ChangingGauges;
 import io.mirach.metrics.Metrics;
+import io.mirach.model.PathState;
+import io.mirach.nvme.Subsystem;
 import io.netty.buffer.ByteBuf;
+import java.util.Collection;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /**
  * What a gateway's clients get, by volume and kind of request, and the network by node.
@@ -43,6 +48,52 @@ final class GatewayMetrics {
     /** The volume was deleted, or has another name from now on. */
     void forget(String volume) {
         metrics.forget("volume", volume);
+    }
+
+    void tookOver(String volume) {
+        metrics.counter(
+                        "mirach_gateway_takeovers_total",
+                        "Attachments of hosts that this gateway took over from the other one.",
+                        "volume",
+                        volume)
+                .inc();
+    }
+
+    /** From now on, shows the paths of these. */
+    void showPaths(Supplier<Collection<Subsystem>> subsystems) {
+        ChangingGauges gauges = metrics.changingGauges();
+        metrics.changing(
+                () -> {
+                    ChangingGauges.Look look = gauges.look();
+                    subsystems.get().forEach(subsystem -> addPath(look, subsystem));
+                    look.show();
+                });
+    }
+
+    private static void addPath(ChangingGauges.Look look, Subsystem subsystem) {
+        String volume = subsystem.names().volume();
+        String host = subsystem.order().host();
+        look.add(
+                "mirach_gateway_path_connected",
+                "1 while the host has an NVMe controller here.",
+                subsystem.isConnected() ? 1 : 0,
+                "volume",
+                volume,
+                "host",
+                host);
+        PathState now = subsystem.state();
+        for (PathState state : PathState.values()) {
+            look.add(
+                    "mirach_gateway_path_state",
+                    "1 for the state that the host is told of its path.",
+                    state == now ? 1 : 0,
+                    "volume",
+                    volume,
+                    "host",
+                    host,
+                    "state",
+                    state.name().toLowerCase(Locale.ROOT));
+        }
     }
 
     VolumeIo measured(VolumeIo volume) {
@@ -96,17 +147,17 @@ final class GatewayMetrics {
             time =
                     metrics.timer(
                             "mirach_gateway_request_duration_seconds",
-                            "Time until the cluster had answered a request of an NBD client.",
+                            "Time until the cluster had answered a request of a client.",
                             labels);
             bytes =
                     metrics.counter(
                             "mirach_gateway_bytes_total",
-                            "Bytes that NBD clients asked for or sent.",
+                            "Bytes that clients asked for or sent.",
                             labels);
             failures =
                     metrics.counter(
                             "mirach_gateway_failures_total",
-                            "Requests of NBD clients that failed.",
+                            "Requests of clients that failed.",
                             labels);
         }
 

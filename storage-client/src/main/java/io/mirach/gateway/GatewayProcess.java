@@ -7,9 +7,13 @@ import io.mirach.config.HostName;
 import io.mirach.metrics.Metrics;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Gateway;
+import io.mirach.model.NvmeAddress;
 import io.mirach.model.trust.Trust;
 import io.mirach.nbd.NbdAddress;
+import io.mirach.nbd.NbdLimits;
 import io.mirach.nbd.NbdServer;
+import io.mirach.nvme.NvmeLimits;
+import io.mirach.nvme.NvmeServer;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.Keyring;
@@ -25,11 +29,12 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A running gateway: one client of the cluster, one NBD server, and what it offers in between.
+ * A running gateway: one client of the cluster, servers of NBD and NVMe/TCP, and what they offer.
  * Thread-safe; {@link #start} and {@link #close} block.
  */
 final class GatewayProcess implements AutoCloseable {
@@ -48,8 +53,11 @@ final class GatewayProcess implements AutoCloseable {
     private final NbdServer server;
     private final NbdClients clients;
     private final VolumeSockets sockets;
+    private final ServedHosts hosts;
+    private final NvmeServer target;
     // Where it listens by its configuration, with the real ports.
     private volatile List<NbdAddress> addresses = List.of();
+    private volatile List<NvmeAddress> nvmeAddresses = List.of();
     private final ScheduledExecutorService announcer =
             Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("announce", true));
     private final AtomicBoolean announceDue = new AtomicBoolean();
@@ -57,6 +65,8 @@ final class GatewayProcess implements AutoCloseable {
     private Optional<GatewayHttp> http = Optional.empty();
     private Optional<Metrics.Beans> beans = Optional.empty();
     private AutoCloseable following;
+    // An announcement before that would lack addresses.
+    private volatile boolean listening;
     private boolean closing;
     private volatile boolean clean = true;
 
@@ -78,6 +88,21 @@ final class GatewayProcess implements AutoCloseable {
         this.exports = new GatewayExports(client, config.name(), config.autoAttach(), metrics);
         this.loops = loops;
         this.server = new NbdServer(exports, config.limits(), loops);
+        this.hosts =
+                new ServedHosts(
+                        client, config.name(), metrics, this::announceSoon, System::nanoTime);
+        NbdLimits limits = config.limits();
+        this.target =
+                new NvmeServer(
+                        hosts,
+                        new NvmeLimits(
+                                limits.maxConnections(),
+                                limits.handshakeTimeout(),
+                                limits.stallTimeout(),
+                                limits.peerTimeout(),
+                                limits.maxPooledBytesPerConnection()),
+                        server.budget(),
+                        loops);
         this.clients = new NbdClients(exports, exports::audienceOf, keyring);
         this.sockets =
                 new VolumeSockets(
@@ -143,11 +168,17 @@ final class GatewayProcess implements AutoCloseable {
         if (config.autoAttach()) {
             exports.releaseLeftovers();
         }
+        client.tellPaths(hosts::paths);
+        metrics.showPaths(hosts::all);
         following = client.onImage(this::follow);
         addresses =
                 config.listen().stream()
                         .map(address -> server.listen(address, clients::atSharedSocket))
                         .toList();
+        nvmeAddresses = config.listenNvme().stream().map(target::listen).toList();
+        if (!nvmeAddresses.isEmpty()) {
+            Pulse.start(loops.next(), Duration.ZERO, ServedHosts.LOOK_INTERVAL, hosts::look);
+        }
         http =
                 config.httpAddress()
                         .map(
@@ -155,11 +186,12 @@ final class GatewayProcess implements AutoCloseable {
                                         GatewayHttp.start(
                                                 address, metrics::page, this::isInClosedCluster));
         exports.onOrderServed(this::announceSoon);
+        listening = true;
         Pulse.start(announcer, Duration.ZERO, GatewayConfig.ANNOUNCE_INTERVAL, this::tick);
         LOG.info(
                 "gateway {} serves {}{}",
                 config.name(),
-                nbdUris(),
+                uris(),
                 config.autoAttach() ? ", every volume by name" : "");
     }
 
@@ -175,6 +207,9 @@ final class GatewayProcess implements AutoCloseable {
         sockets.follow(exports.owners(image), false);
         exports.follow(image);
         clients.judgeAgain();
+        if (!config.listenNvme().isEmpty()) {
+            hosts.follow(image);
+        }
     }
 
     private boolean isInClosedCluster() {
@@ -188,7 +223,7 @@ final class GatewayProcess implements AutoCloseable {
 
     /** Whoever gave an order may wait to hear of it. */
     private void announceSoon() {
-        if (announceDue.compareAndSet(false, true)) {
+        if (listening && announceDue.compareAndSet(false, true)) {
             try {
                 announcer.execute(this::announce);
             } catch (RejectedExecutionException e) {
@@ -203,7 +238,7 @@ final class GatewayProcess implements AutoCloseable {
             keyring.reloadUnlessJoined();
             sockets.follow(exports.owners(client.image()), true);
             client.registerGateway(
-                            new Gateway(config.name(), host, nbdUris()),
+                            new Gateway(config.name(), host, nbdUris(), nvmeUris()),
                             exports.ended(),
                             http.map(server -> Advertising.http(config, server.port())),
                             clients.plainOfOtherHosts())
@@ -224,10 +259,21 @@ final class GatewayProcess implements AutoCloseable {
             LOG.info("announced to the cluster again");
         }
         announced = failure == null;
+        if (announced) {
+            hosts.heardLeader();
+        }
     }
 
     List<String> nbdUris() {
         return Advertising.uris(config, addresses, isInClosedCluster());
+    }
+
+    List<String> nvmeUris() {
+        return nvmeAddresses.stream().map(address -> Advertising.uri(config, address)).toList();
+    }
+
+    List<String> uris() {
+        return Stream.concat(nbdUris().stream(), nvmeUris().stream()).toList();
     }
 
     List<NbdAddress> addresses() {
@@ -266,6 +312,8 @@ final class GatewayProcess implements AutoCloseable {
             if (following != null) {
                 following.close();
             }
+            hosts.close();
+            target.close();
             server.close(config.shutdownTimeout()).join();
             clean = server.closedCleanly();
             exports.close().get(DETACH_TIMEOUT_SECONDS, TimeUnit.SECONDS);

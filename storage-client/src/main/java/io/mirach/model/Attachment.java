@@ -1,6 +1,8 @@
 package io.mirach.model;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.Objects;
+import java.util.Optional;
 
 /**
  * A gateway's right to use a volume.
@@ -12,6 +14,7 @@ import java.util.Objects;
  * @param grantedAtMs wall clock, milliseconds since 1970; for people only
  * @param revokedBecause why it was taken from its holder; empty while it was not, and if the holder
  *     gives it back
+ * @param nqn the host that the gateway holds it for, under a {@link HostOrder}; empty otherwise
  */
 public record Attachment(
         VolumeId volume,
@@ -22,7 +25,8 @@ public record Attachment(
         String ownerProofSha256,
         State state,
         long grantedAtMs,
-        String revokedBecause) {
+        String revokedBecause,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> nqn) {
     /** What the holder may do, and beside whom. */
     public enum Mode {
         /** Reads and writes, alone. */
@@ -62,6 +66,39 @@ public record Attachment(
         Objects.requireNonNull(revokedBecause, "revokedBecause");
     }
 
+    /** The holder's own. */
+    public Attachment(
+            VolumeId volume,
+            Epoch epoch,
+            Mode mode,
+            String gateway,
+            String host,
+            String ownerProofSha256,
+            State state,
+            long grantedAtMs,
+            String revokedBecause) {
+        this(
+                volume,
+                epoch,
+                mode,
+                gateway,
+                host,
+                ownerProofSha256,
+                state,
+                grantedAtMs,
+                revokedBecause,
+                Optional.empty());
+    }
+
+    /** Whether it is that holder's own, and not one that it has for a host. */
+    public boolean isOf(String holder) {
+        return nqn.isEmpty() && gateway.equals(holder);
+    }
+
+    public boolean isFor(String hostNqn) {
+        return nqn.filter(hostNqn::equals).isPresent();
+    }
+
     /** Whether it is a right, or becomes one once every placement group admits it. */
     public boolean held() {
         return state != State.RELEASING;
@@ -82,6 +119,6 @@ public record Attachment(
 
     private Attachment in(State next, String why) {
         return new Attachment(
-                volume, epoch, mode, gateway, host, ownerProofSha256, next, grantedAtMs, why);
+                volume, epoch, mode, gateway, host, ownerProofSha256, next, grantedAtMs, why, nqn);
     }
 }

@@ -26,6 +26,9 @@ public record ClusterLevel(int inForce, int required) {
     /** From this level on rights, times and a project's limits are checked where entries apply. */
     public static final int CHECKS_AT_APPLY = 4;
 
+    /** From this level on volumes can be ordered for hosts, and gateways tell NVMe addresses. */
+    public static final int HOST_ORDERS = 4;
+
     /** As programs tell it in their messages. Those of level 0 tell nothing. */
     public static final OptionalInt TOLD = OptionalInt.of(NEWEST);
 

@@ -1,5 +1,8 @@
 package io.mirach.model;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -16,10 +19,12 @@ import java.util.stream.Stream;
  * @param admissionVersion names the set of epochs that are {@link Attachment#held}: what every
  *     placement group of the volume is to admit; grows over the life of the cluster
  * @param admitted whether every placement group has that set
- * @param attachments by ascending epoch; at most one held by each gateway
+ * @param attachments by ascending epoch; at most one held by each gateway for itself, and one for
+ *     each host
  * @param exports by gateway, at most one each
  * @param taken the last few that were taken from their holders and are admitted nowhere any more,
  *     the oldest first: so that the holders learn why
+ * @param hosts by host, at most one each
  */
 public record VolumeAccess(
         VolumeId volume,
@@ -28,7 +33,9 @@ public record VolumeAccess(
         List<Attachment> attachments,
         List<Export> exports,
         Optional<Migration> migration,
-        List<Attachment> taken) {
+        List<Attachment> taken,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
+                List<HostOrder> hosts) {
     private static final int TAKEN_KEPT = 4;
 
     public VolumeAccess {
@@ -37,6 +44,19 @@ public record VolumeAccess(
         attachments = attachments.stream().sorted(Comparator.comparing(Attachment::epoch)).toList();
         taken = List.copyOf(taken);
         exports = exports.stream().sorted(Comparator.comparing(Export::gateway)).toList();
+        hosts = hosts.stream().sorted(Comparator.comparing(HostOrder::host)).toList();
+    }
+
+    /** Without host orders. */
+    public VolumeAccess(
+            VolumeId volume,
+            long admissionVersion,
+            boolean admitted,
+            List<Attachment> attachments,
+            List<Export> exports,
+            Optional<Migration> migration,
+            List<Attachment> taken) {
+        this(volume, admissionVersion, admitted, attachments, exports, migration, taken, List.of());
     }
 
     /** Nobody uses the volume. */
@@ -49,6 +69,7 @@ public record VolumeAccess(
         return admitted
                 && attachments.isEmpty()
                 && exports.isEmpty()
+                && hosts.isEmpty()
                 && migration.isEmpty()
                 && taken.isEmpty();
     }
@@ -63,12 +84,28 @@ public record VolumeAccess(
         return Stream.concat(
                         Stream.concat(attachments.stream(), taken.stream())
                                 .map(Attachment::gateway),
-                        exports.stream().map(Export::gateway))
+                        Stream.concat(
+                                exports.stream().map(Export::gateway),
+                                hosts.stream().flatMap(order -> order.gateways().stream())))
                 .collect(Collectors.toSet());
     }
 
+    /** Its own; not those that it holds for hosts. */
     public Optional<Attachment> heldBy(String gateway) {
-        return held().filter(a -> a.gateway().equals(gateway)).findFirst();
+        return held().filter(a -> a.isOf(gateway)).findFirst();
+    }
+
+    /** At whichever gateway. */
+    public Optional<Attachment> heldFor(String host) {
+        return held().filter(a -> a.isFor(host)).findFirst();
+    }
+
+    public Optional<HostOrder> orderOf(String host) {
+        return hosts.stream().filter(order -> order.host().equals(host)).findFirst();
+    }
+
+    public Stream<HostOrder> hostsAt(String gateway) {
+        return hosts.stream().filter(order -> order.pathAt(gateway).isPresent());
     }
 
     public Optional<Attachment> attachment(Epoch epoch) {
@@ -95,7 +132,7 @@ public record VolumeAccess(
 
     public VolumeAccess withAttachments(List<Attachment> changed) {
         return new VolumeAccess(
-                volume, admissionVersion, admitted, changed, exports, migration, taken);
+                volume, admissionVersion, admitted, changed, exports, migration, taken, hosts);
     }
 
     /** With the attachments of which it holds on their way out, for that reason. */
@@ -117,7 +154,8 @@ public record VolumeAccess(
                         .toList(),
                 exports,
                 migration,
-                taken.stream().filter(a -> !a.gateway().equals(gateway)).toList());
+                taken.stream().filter(a -> !a.gateway().equals(gateway)).toList(),
+                hosts);
     }
 
     /** In place of the gateway's order so far. */
@@ -135,17 +173,60 @@ public record VolumeAccess(
 
     private VolumeAccess withExports(List<Export> changed) {
         return new VolumeAccess(
-                volume, admissionVersion, admitted, attachments, changed, migration, taken);
+                volume, admissionVersion, admitted, attachments, changed, migration, taken, hosts);
+    }
+
+    /** In place of that host's order so far. */
+    public VolumeAccess withHost(HostOrder order) {
+        return withHosts(
+                Stream.concat(
+                        hosts.stream().filter(h -> !h.host().equals(order.host())),
+                        Stream.of(order)));
+    }
+
+    public VolumeAccess withoutHosts(Predicate<HostOrder> which) {
+        return withHosts(hosts.stream().filter(which.negate()));
+    }
+
+    /** An order that has no other path ends. */
+    public VolumeAccess withoutPathsAt(String gateway) {
+        return withHosts(
+                hosts.stream()
+                        .map(order -> order.withoutPathAt(gateway))
+                        .filter(order -> !order.paths().isEmpty()));
+    }
+
+    /**
+     * What is held for a host ends with its path, and leaves no trace: the host is told by NVMe.
+     */
+    private VolumeAccess withHosts(Stream<HostOrder> changed) {
+        VolumeAccess next =
+                new VolumeAccess(
+                        volume,
+                        admissionVersion,
+                        admitted,
+                        attachments,
+                        exports,
+                        migration,
+                        taken,
+                        changed.toList());
+        return next.releasing(
+                a ->
+                        a.nqn().isPresent()
+                                && next.hostsAt(a.gateway())
+                                        .noneMatch(order -> a.isFor(order.host())),
+                "");
     }
 
     public VolumeAccess withMigration(Optional<Migration> changed) {
         return new VolumeAccess(
-                volume, admissionVersion, admitted, attachments, exports, changed, taken);
+                volume, admissionVersion, admitted, attachments, exports, changed, taken, hosts);
     }
 
     /** With a set of epochs that the placement groups have yet to admit. */
     public VolumeAccess toAdmit(long version) {
-        return new VolumeAccess(volume, version, false, attachments, exports, migration, taken);
+        return new VolumeAccess(
+                volume, version, false, attachments, exports, migration, taken, hosts);
     }
 
     /** Every placement group has the set: what was pending is live, what was revoked is gone. */
@@ -162,6 +243,7 @@ public record VolumeAccess(
                 held().map(Attachment::live).toList(),
                 exports,
                 migration,
-                all.subList(Math.max(0, all.size() - TAKEN_KEPT), all.size()));
+                all.subList(Math.max(0, all.size() - TAKEN_KEPT), all.size()),
+                hosts);
     }
 }

@@ -104,6 +104,7 @@ public sealed interface NbdAddress {
     private static MirachException invalid(String text, String why) {
         return new MirachException(
                         ErrorCode.INVALID_CONFIG, "cannot listen on '" + text + "': " + why)
-                .withRemedy("write tcp://HOST:PORT or unix:///ABSOLUTE/PATH");
+                .withRemedy(
+                        "write tcp://HOST:PORT or unix:///ABSOLUTE/PATH; for NVMe/TCP, nvme://127.0.0.1:PORT");
     }
 }

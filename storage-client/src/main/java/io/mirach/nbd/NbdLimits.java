@@ -85,7 +85,7 @@ public record NbdLimits(
     /**
      * Half the pool at most, so that one stalled client leaves room for every request of others.
      */
-    long maxPooledBytesPerConnection() {
+    public long maxPooledBytesPerConnection() {
         return Math.min(maxInFlightBytes, pooledBytes() / 2);
     }
 }

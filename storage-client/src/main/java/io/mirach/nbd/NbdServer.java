@@ -3,13 +3,15 @@ package io.mirach.nbd;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.serving.MemoryBudget;
+import io.mirach.serving.ReceiveBuffers;
+import io.mirach.serving.TcpListeners;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ServerChannel;
-import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.epoll.EpollServerDomainSocketChannel;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.group.ChannelGroup;
@@ -52,9 +54,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class NbdServer {
     private static final Logger LOG = LoggerFactory.getLogger(NbdServer.class);
-
-    /** A host that starts connects all of its disks at once. */
-    private static final int BACKLOG = 4096;
 
     // Unlike TCP's, this buffer never grows, and by default it holds less than two large replies.
     private static final int UNIX_SEND_BYTES = 512 << 10;
@@ -146,7 +145,7 @@ public final class NbdServer {
                 new ServerBootstrap()
                         .group(loops.group())
                         .channel(channelClass(address))
-                        .option(ChannelOption.SO_BACKLOG, BACKLOG)
+                        .option(ChannelOption.SO_BACKLOG, TcpListeners.BACKLOG)
                         // A client may end its side and still wait for replies.
                         .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
                         .childOption(
@@ -161,27 +160,11 @@ public final class NbdServer {
                                     }
                                 });
         if (address instanceof NbdAddress.Tcp) {
-            bootstrap
-                    .option(ChannelOption.SO_REUSEADDR, true)
-                    .childOption(ChannelOption.TCP_NODELAY, true)
-                    .childOption(ChannelOption.SO_KEEPALIVE, true);
-            if (loops.isEpoll()) {
-                noticeDeadHosts(bootstrap);
-            }
+            TcpListeners.configure(bootstrap, loops, limits.peerTimeout());
         } else {
             bootstrap.childOption(ChannelOption.SO_SNDBUF, UNIX_SEND_BYTES);
         }
         return bootstrap;
-    }
-
-    /** Without a word from a host, neither to a probe nor to a reply, its connection ends. */
-    private void noticeDeadHosts(ServerBootstrap bootstrap) {
-        int seconds = (int) Math.max(4, limits.peerTimeout().toSeconds());
-        bootstrap
-                .childOption(EpollChannelOption.TCP_KEEPIDLE, seconds / 4)
-                .childOption(EpollChannelOption.TCP_KEEPINTVL, seconds / 4)
-                .childOption(EpollChannelOption.TCP_KEEPCNT, 3)
-                .childOption(EpollChannelOption.TCP_USER_TIMEOUT, seconds * 1000);
     }
 
     private Class<? extends ServerChannel> channelClass(NbdAddress address) {
@@ -288,6 +271,11 @@ public final class NbdServer {
     /** Where this listens, in the order of the calls to {@link #listen}. */
     public synchronized List<NbdAddress> addresses() {
         return List.copyOf(listeners.keySet());
+    }
+
+    /** For a server of another protocol to share. */
+    public MemoryBudget budget() {
+        return budget;
     }
 
     /** Bytes that payloads hold now. */

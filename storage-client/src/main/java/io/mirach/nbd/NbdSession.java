@@ -1,5 +1,6 @@
 package io.mirach.nbd;
 
+import io.mirach.serving.MemoryBudget;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;

@@ -1,11 +1,12 @@
 package io.mirach.nbd;
 
+import io.mirach.serving.Reservation;
 import io.netty.buffer.ByteBuf;
 
 /** A transmission request from its header to its reply. */
 // Confined to the session's event loop, except that the outcome is set by whoever completes the
 // volume's future, before the request goes through FinishedRequests.
-final class Request {
+final class Request extends Reservation {
     final long cookie;
     final int type;
     final int flags;
@@ -16,12 +17,6 @@ final class Request {
 
     /** Whether as many bytes follow the header. */
     final boolean hasPayload;
-
-    /** Bytes of memory held for the payload of the request or of its reply. */
-    long reservedBytes;
-
-    /** Whether they came from the budget that all sessions share. */
-    boolean pooled;
 
     /** The reply's payload; owned by this until the reply is written. */
     ByteBuf replyData;
@@ -54,6 +49,20 @@ final class Request {
     /** Whether its payload is not longer than clients are told to keep to. */
     boolean hasOrdinaryPayload() {
         return lengthBytes >= 0 && lengthBytes <= NbdProtocol.MAX_PAYLOAD_BYTES;
+    }
+
+    /**
+     * For its payload, or that of its reply.
+     *
+     * @param contexts how many a BLOCK_STATUS is answered for
+     */
+    long memoryBytes(int contexts) {
+        return switch (type) {
+            case NbdProtocol.CMD_READ, NbdProtocol.CMD_WRITE -> lengthBytes;
+            case NbdProtocol.CMD_BLOCK_STATUS -> BlockStatus.maxReplyBytes(lengthBytes, contexts);
+            case NbdProtocol.CMD_CACHE -> Math.min(lengthBytes, Prefetch.STEP_BYTES);
+            default -> 0;
+        };
     }
 
     /** Offset and length are unsigned on the wire; nothing here may wrap. */

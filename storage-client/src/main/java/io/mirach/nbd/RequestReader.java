@@ -1,5 +1,7 @@
 package io.mirach.nbd;
 
+import io.mirach.serving.PayloadCollector;
+import io.mirach.serving.SessionMemory;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 
@@ -43,7 +45,7 @@ final class RequestReader {
 
     private final HeaderStyle style;
     private final RequestRules rules;
-    private final SessionMemory memory;
+    private final SessionMemory<Request> memory;
     private final PayloadCollector payload;
     private final Listener listener;
     private final ByteBuf header = Unpooled.buffer(HeaderStyle.EXTENDED.requestBytes());
@@ -58,7 +60,7 @@ final class RequestReader {
     RequestReader(
             HeaderStyle style,
             RequestRules rules,
-            SessionMemory memory,
+            SessionMemory<Request> memory,
             PayloadCollector payload,
             Listener listener) {
         this.style = style;

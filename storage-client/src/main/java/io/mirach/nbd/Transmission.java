@@ -3,6 +3,8 @@ package io.mirach.nbd;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
+import io.mirach.serving.PayloadCollector;
+import io.mirach.serving.SessionMemory;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundBuffer;
@@ -30,7 +32,7 @@ final class Transmission implements Phase, RequestReader.Listener, ClientPresenc
     private final NbdExport export;
     private final VolumeRequests volume;
     private final ReplyWriter writer;
-    private final SessionMemory memory;
+    private final SessionMemory<Request> memory;
     private final RequestReader reader;
     private final FinishedRequests finished = new FinishedRequests();
 
@@ -65,10 +67,10 @@ final class Transmission implements Phase, RequestReader.Listener, ClientPresenc
         this.volume = new VolumeRequests(export.volume(), style, contexts, ctx.alloc());
         this.writer = new ReplyWriter(ctx, style, this::repliesSent);
         this.memory =
-                new SessionMemory(
-                        session.limits(),
+                new SessionMemory<>(
                         session.budget(),
-                        contexts.size(),
+                        session.limits().maxPooledBytesPerConnection(),
+                        request -> request.memoryBytes(contexts.size()),
                         () -> ctx.executor().execute(this::retryMemory));
         this.reader =
                 new RequestReader(style, rules, memory, new PayloadCollector(ctx.alloc()), this);

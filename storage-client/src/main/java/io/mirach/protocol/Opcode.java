@@ -28,6 +28,8 @@ public enum Opcode {
     GET_TRUST(38, Permission.FOLLOW_TRUST),
     /** A new certificate for the caller's key. */
     CERTIFY(39, Permission.RENEW),
+    /** A gateway of a host order asks for that host's attachment. */
+    TAKE_OVER(40, Permission.OFFER),
 
     /** A node's heartbeat to the meta leader. */
     HEARTBEAT(48, Permission.REPLICATE),

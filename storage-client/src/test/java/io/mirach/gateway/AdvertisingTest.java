@@ -37,7 +37,8 @@ class AdvertisingTest {
                                 .filter(text -> !text.isEmpty())
                                 .map(AdvertisedAddress::parse)
                                 .toList(),
-                        Optional.empty());
+                        Optional.empty(),
+                        List.of());
         return Advertising.uris(config, addresses, false);
     }
 

@@ -59,7 +59,8 @@ class GatewayProcessTest {
                 new LoopConfig(1),
                 Duration.ofSeconds(5),
                 List.of(),
-                httpAddress);
+                httpAddress,
+                List.of());
     }
 
     private void start(String... listen) {

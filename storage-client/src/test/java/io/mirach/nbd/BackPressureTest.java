@@ -2,6 +2,7 @@ package io.mirach.nbd;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mirach.serving.MemoryBudget;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;

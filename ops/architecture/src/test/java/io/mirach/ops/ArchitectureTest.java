@@ -31,7 +31,13 @@ class ArchitectureTest {
     @ArchTest static final ArchRule protocol = knowsOnly("protocol", "model");
     @ArchTest static final ArchRule tls = knowsOnly("tls", "protocol", "model");
     @ArchTest static final ArchRule client = knowsOnly("client", "tls", "protocol", "model");
-    @ArchTest static final ArchRule nbd = knowsOnly("nbd", "client", "protocol", "model");
+    @ArchTest static final ArchRule serving = knowsOnly("serving", "client");
+
+    @ArchTest
+    static final ArchRule nbd = knowsOnly("nbd", "serving", "client", "protocol", "model");
+
+    @ArchTest
+    static final ArchRule nvme = knowsOnly("nvme", "serving", "client", "protocol", "model");
 
     @ArchTest static final ArchRule config = knowsOnly("config", "protocol");
 
@@ -40,6 +46,8 @@ class ArchitectureTest {
             knowsOnly(
                     "gateway",
                     "nbd",
+                    "nvme",
+                    "serving",
                     "client",
                     "admin",
                     "tls",
@@ -81,7 +89,8 @@ class ArchitectureTest {
                     .resideInAPackage("io.mirach.server..")
                     .should()
                     .dependOnClassesThat(
-                            resideInAnyPackage("io.mirach.nbd..", "io.mirach.gateway.."));
+                            resideInAnyPackage(
+                                    "io.mirach.nbd..", "io.mirach.nvme..", "io.mirach.gateway.."));
 
     @ArchTest
     static final ArchRule ratisStaysBehindItsSeam =

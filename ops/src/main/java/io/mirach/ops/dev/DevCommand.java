@@ -249,6 +249,12 @@ final class DevCommand implements Callable<Integer> {
         out.println("try");
         out.println("  mirach status" + endpoint);
         out.println("  nbdinfo " + tcp);
+        out.println(
+                "  sudo mirach map "
+                        + volume
+                        + " --endpoint "
+                        + cluster.settings().httpAddress(1)
+                        + "     # a disk in /dev, by NVMe/TCP");
         out.println("  qemu-img convert -n -f raw -O raw disk.img " + tcp);
         out.println("  mirach volume create vm1 --size 20GiB" + endpoint);
         out.println("  " + devCommand() + " node kill 2     # and 'node start 2'");

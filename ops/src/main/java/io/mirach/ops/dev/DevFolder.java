@@ -181,7 +181,12 @@ final class DevFolder {
             Map<String, Object> gateway = new LinkedHashMap<>();
             gateway.put("name", "dev-gateway");
             gateway.put("endpoints", settings.httpAddresses());
-            gateway.put("listen", List.of("tcp://" + settings.nbdAddress(), "unix://" + socket()));
+            gateway.put(
+                    "listen",
+                    List.of(
+                            "tcp://" + settings.nbdAddress(),
+                            "unix://" + socket(),
+                            "nvme://" + settings.nvmeAddress()));
             gateway.put("state-dir", folder.resolve("gateway").toString());
             gateway.put("auto-attach", true);
             writeYaml("gateway.yaml", gateway);

@@ -81,6 +81,11 @@ public record DevSettings(int nodes, int basePort) {
         return LOOPBACK + basePort;
     }
 
+    /** NBD's port on another loopback address: the next free one may be another cluster's. */
+    public String nvmeAddress() {
+        return "127.0.0.2:" + basePort;
+    }
+
     /** Every node's HTTP address, in the syntax of {@code --endpoint}. */
     public String endpoints() {
         return String.join(",", httpAddresses());

@@ -3,6 +3,7 @@ package io.mirach.protocol.cluster;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.Gateway;
+import io.mirach.model.NvmeAddress;
 import io.mirach.model.Printable;
 import java.util.List;
 import java.util.Objects;
@@ -37,6 +38,9 @@ public record RegisterGateway(
         Printable.check("a host's name", gateway.host(), MAX_NAME_CHARS);
         Printable.check(
                 "the list of NBD URIs", String.join(" ", gateway.nbdUris()), MAX_URIS_CHARS);
+        Printable.check(
+                "the list of NVMe URIs", String.join(" ", gateway.nvmeUris()), MAX_URIS_CHARS);
+        gateway.nvmeUris().forEach(NvmeAddress::parse);
         ended = List.copyOf(ended);
         // Gateways of before do not tell.
         httpAddress = Objects.requireNonNullElse(httpAddress, Optional.empty());

@@ -11,6 +11,7 @@ import io.mirach.server.admin.access.GrantAdmin;
 import io.mirach.server.admin.access.ProjectAdmin;
 import io.mirach.server.admin.gateway.AccessAdmin;
 import io.mirach.server.admin.gateway.GatewayAdmin;
+import io.mirach.server.admin.gateway.HostAdmin;
 import io.mirach.server.admin.health.RecoveredCluster;
 import io.mirach.server.admin.health.SecurityReport;
 import io.mirach.server.admin.health.StatusAdmin;
@@ -207,6 +208,10 @@ public final class ClusterAdmin {
 
     TrashAdmin trashAdmin() {
         return new TrashAdmin(leader, volumeAdmin());
+    }
+
+    HostAdmin hostAdmin() {
+        return new HostAdmin(leader, gatewayAdmin(), parts.service(), parts.observations());
     }
 
     AccessAdmin accessAdmin() {

@@ -10,6 +10,8 @@ import io.mirach.admin.DetachRequest;
 import io.mirach.admin.EncryptionView;
 import io.mirach.admin.ExportRequest;
 import io.mirach.admin.ExportView;
+import io.mirach.admin.HostOrderRequest;
+import io.mirach.admin.HostOrderView;
 import io.mirach.admin.ProjectView;
 import io.mirach.admin.RenameRequest;
 import io.mirach.admin.ResizeRequest;
@@ -37,6 +39,7 @@ final class VolumeRoutes {
     static void add(ApiRoutes routes) {
         volumes(routes);
         access(routes.about("Attachments"));
+        hosts(routes.about("Attachments"));
         projects(routes.about("Projects"));
         trash(routes.about("Trash"));
     }
@@ -180,6 +183,38 @@ final class VolumeRoutes {
                                     .detach(
                                             NamedVolume.of(request),
                                             body(request, DetachRequest.class));
+                        });
+    }
+
+    private static void hosts(ApiRoutes routes) {
+        routes.get(Routes.HOSTS, Permission.SEE_VOLUMES)
+                .named(
+                        "listHostOrders",
+                        "List which volume is offered to which host, by which paths")
+                .paged()
+                .lists(
+                        HostOrderView.class,
+                        (admin, request) -> admin.hostAdmin().all(new Paging(request)));
+        routes.post(Routes.VOLUME_HOSTS, Permission.CHANGE_VOLUMES)
+                .named("orderHost", "Have gateways offer a volume to a host over NVMe/TCP")
+                .takes(Parameter.WAIT)
+                .body(HostOrderRequest.class)
+                .answers(
+                        HostOrderView.class,
+                        (admin, request) ->
+                                admin.hostAdmin()
+                                        .order(
+                                                NamedVolume.of(request),
+                                                body(request, HostOrderRequest.class),
+                                                Query.of(request).patience()));
+        routes.delete(Routes.VOLUME_HOST, Permission.CHANGE_VOLUMES)
+                .named("withdrawHost", "Withdraw a host's order, and fence it")
+                .details("It needs no live gateway, and also succeeds if the host has no order.")
+                .does(
+                        (admin, request) -> {
+                            Exchange.endWithCaller();
+                            admin.hostAdmin()
+                                    .withdraw(NamedVolume.of(request), request.pathParam("host"));
                         });
     }
 

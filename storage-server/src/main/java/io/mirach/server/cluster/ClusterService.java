@@ -24,6 +24,7 @@ import io.mirach.protocol.cluster.MapUpdate;
 import io.mirach.protocol.cluster.RegisterGateway;
 import io.mirach.protocol.cluster.RenewAttachments;
 import io.mirach.protocol.cluster.Renewal;
+import io.mirach.protocol.cluster.TakeOver;
 import io.mirach.server.metadata.AccessCommand;
 import io.mirach.server.metadata.AuditCommand;
 import io.mirach.server.metadata.CheckedOrder;
@@ -118,6 +119,13 @@ public final class ClusterService {
                 WaitingReply.ofJson(
                         AttachRequest.class,
                         (caller, request, reply) -> attach(caller, request, refusals, reply)));
+        Takeovers takeovers = new Takeovers(map, meta, resumptions, clock);
+        handlers.put(
+                Opcode.TAKE_OVER,
+                WaitingReply.ofJson(
+                        TakeOver.class,
+                        (caller, request, reply) ->
+                                takeovers.answer(caller, request, refusals, reply)));
         handlers.put(
                 Opcode.DETACH,
                 WaitingReply.ofJson(
@@ -305,7 +313,7 @@ public final class ClusterService {
             Orders orders, VolumeId volume, String gateway, String reason) {
         return orders.apply(new AccessCommand.Revoke(volume, gateway, reason))
                 .thenApply(MetaReply::orThrow)
-                .thenCompose(reply -> waits.gone(volume, a -> a.gateway().equals(gateway)))
+                .thenCompose(reply -> waits.gone(volume, a -> a.isOf(gateway)))
                 .thenApply(image -> null);
     }
 
@@ -364,7 +372,11 @@ public final class ClusterService {
 
     private CompletableFuture<Void> register(
             Caller caller, RegisterGateway request, Authenticator.Refusals refusals) {
-        Gateway gateway = request.gateway();
+        Gateway told = request.gateway();
+        Gateway gateway =
+                meta.state().level().inForce() >= ClusterLevel.HOST_ORDERS
+                        ? told
+                        : new Gateway(told.name(), told.host(), told.nbdUris());
         new AttachRights(caller, Opcode.REGISTER_GATEWAY, refusals).requireHolder(gateway.name());
         requireName("gateway", gateway.name());
         requireLeader();

@@ -8,10 +8,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -27,6 +29,7 @@ public final class GatewayRuns {
     private static final class Run {
         Gateway gateway;
         GatewayRun told;
+        Map<UUID, GatewayRun.Path> paths;
         long heardNanos;
         // Whether it has run at the same time as another.
         boolean twin;
@@ -82,6 +85,13 @@ public final class GatewayRuns {
         }
         own.gateway = gateway;
         own.told = told;
+        own.paths =
+                told.paths().stream()
+                        .collect(
+                                Collectors.toMap(
+                                        GatewayRun.Path::subsystem,
+                                        path -> path,
+                                        (one, same) -> one));
         own.heardNanos = nanoTime.getAsLong();
         return first(gateway.name()).orElse(told.place()).equals(told.place());
     }
@@ -116,6 +126,13 @@ public final class GatewayRuns {
                                                                 && s.order() >= order))
                 .findFirst()
                 .map(GatewayRun::place);
+    }
+
+    /** What a gateway that is heard has told of its path of a host order. */
+    public synchronized Optional<GatewayRun.Path> path(String gateway, UUID subsystem) {
+        return living(gateway)
+                .flatMap(run -> Stream.ofNullable(run.paths.get(subsystem)))
+                .findFirst();
     }
 
     synchronized boolean isHeard(String gateway, String place) {

@@ -8,6 +8,7 @@ import io.mirach.model.trust.Sha256;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.cluster.AttachRequest;
+import io.mirach.protocol.cluster.TakeOver;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -30,11 +31,13 @@ final class Resumptions {
     }
 
     static String proof(AttachRequest request, int level) {
-        return Sha256.ofText(request.ownerSecret())
-                + request.place()
-                        .filter(any -> level >= ClusterLevel.CHECKS_AT_APPLY)
-                        .map(place -> AT + place)
-                        .orElse("");
+        return proof(
+                request.ownerSecret(),
+                request.place().filter(any -> level >= ClusterLevel.CHECKS_AT_APPLY));
+    }
+
+    static String proof(String ownerSecret, Optional<String> place) {
+        return Sha256.ofText(ownerSecret) + place.map(at -> AT + at).orElse("");
     }
 
     /** At whatever place. */
@@ -56,6 +59,22 @@ final class Resumptions {
         }
         own.map(Attachment::epoch).ifPresent(over::add);
         return over;
+    }
+
+    /**
+     * Fails as {@link #over} does, and while another owner of that name has not expired.
+     *
+     * @param own what it is to replace, if a gateway of its name holds that
+     */
+    void requireSuccessor(TakeOver request, Optional<Attachment> own) {
+        if (own.filter(held -> !isOwner(held, Sha256.ofText(request.ownerSecret())))
+                .filter(held -> terms.leftMs(held.epoch()) > 0)
+                .isPresent()) {
+            throw new MirachException(
+                    ErrorCode.VOLUME_IN_USE,
+                    "gateway " + request.gateway() + " holds it with another state-dir");
+        }
+        request.place().ifPresent(place -> requireNoCopy(request.gateway(), place, own));
     }
 
     private void requireNoCopy(String gateway, String place, Optional<Attachment> own) {

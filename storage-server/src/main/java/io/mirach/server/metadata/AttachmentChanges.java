@@ -3,6 +3,7 @@ package io.mirach.server.metadata;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Epoch;
+import io.mirach.model.HostOrder;
 import io.mirach.model.Migration;
 import io.mirach.model.ShellWord;
 import io.mirach.model.Volume;
@@ -10,6 +11,7 @@ import io.mirach.model.VolumeAccess;
 import io.mirach.protocol.ErrorCode;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -30,17 +32,15 @@ final class AttachmentChanges {
         if (volume == null || !volume.exists()) {
             return VolumeChanges.noSuchVolume(state, command.volume());
         }
-        if (volume.state() == Volume.State.CREATING) {
-            return MetaTransition.refuse(
-                    state,
-                    ErrorCode.VOLUME_NOT_READY,
-                    "volume " + volume.name() + " is still being created");
+        Predicate<HostOrder> hosts = HostChanges.against(command.mode());
+        VolumeAccess known = image.accessTo(command.volume());
+        Optional<MetaTransition> early =
+                notReady(state, volume)
+                        .or(() -> HostChanges.inUse(state, volume, known, hosts, command.force()));
+        if (early.isPresent()) {
+            return early.get();
         }
-        Optional<MetaTransition> shrinking = SizeChanges.refusalWhileShrinking(state, volume);
-        if (shrinking.isPresent()) {
-            return shrinking.get();
-        }
-        VolumeAccess before = image.accessTo(command.volume());
+        VolumeAccess before = known.withoutHosts(hosts);
         String gateway = command.gateway();
         Optional<Attachment> own = before.heldBy(gateway);
         boolean resumes =
@@ -70,8 +70,7 @@ final class AttachmentChanges {
         VolumeAccess after =
                 revoked(before, rivals, reason(command.force(), gateway))
                         .releasing(
-                                a -> a.gateway().equals(gateway),
-                                "the same gateway attached anew as " + epoch);
+                                a -> a.isOf(gateway), "the same gateway attached anew as " + epoch);
         if (migrates) {
             after =
                     Migrations.begun(
@@ -88,9 +87,31 @@ final class AttachmentChanges {
                         Attachment.State.PENDING,
                         command.grantedAtMs(),
                         "");
-        after =
-                after.withAttachments(
-                                Stream.concat(after.attachments().stream(), Stream.of(pending))
+        return granted(state, image, after, pending);
+    }
+
+    /** Why nobody can attach the volume for now; empty if one can. */
+    static Optional<MetaTransition> notReady(MetaState state, Volume volume) {
+        return volume.state() == Volume.State.CREATING
+                ? Optional.of(
+                        MetaTransition.refuse(
+                                state,
+                                ErrorCode.VOLUME_NOT_READY,
+                                "volume " + volume.name() + " is still being created"))
+                : SizeChanges.refusalWhileShrinking(state, volume);
+    }
+
+    /**
+     * @param cleared with those revoked that were in the way
+     * @param pending with the next epoch
+     */
+    static MetaTransition granted(
+            MetaState state, ClusterImage image, VolumeAccess cleared, Attachment pending) {
+        Volume volume = image.volumes().get(pending.volume());
+        MetaState.Counters counters = state.counters();
+        VolumeAccess after =
+                cleared.withAttachments(
+                                Stream.concat(cleared.attachments().stream(), Stream.of(pending))
                                         .toList())
                         .toAdmit(counters.nextAdmission());
         Optional<MetaTransition> snapshotFirst =
@@ -102,7 +123,7 @@ final class AttachmentChanges {
                 state,
                 ImageEdit.put(image, after),
                 counters.afterEpoch().afterAdmission(),
-                epoch.value());
+                pending.epoch().value());
     }
 
     /** Those of other gateways that a new attachment of that mode cannot stand beside. */
@@ -186,13 +207,11 @@ final class AttachmentChanges {
     static MetaTransition revoke(
             MetaState state, ClusterImage image, AccessCommand.Revoke command) {
         VolumeAccess before = image.accessTo(command.volume());
-        List<Attachment> which =
-                before.held().filter(a -> a.gateway().equals(command.gateway())).toList();
         VolumeAccess after = Evictions.without(before, command.gateway(), command.reason());
         if (after.equals(before)) {
             return MetaTransition.unchanged(state);
         }
-        return which.isEmpty()
+        return before.heldBy(command.gateway()).isEmpty()
                 ? MetaTransition.to(state, ImageEdit.put(image, after))
                 : toAdmit(state, image, after);
     }
@@ -234,7 +253,7 @@ final class AttachmentChanges {
                 .collect(Collectors.joining(" and "));
     }
 
-    private static String wording(Attachment.Mode mode) {
+    static String wording(Attachment.Mode mode) {
         return switch (mode) {
             case READ_WRITE -> "read-write";
             case READ_ONLY -> "read-only";

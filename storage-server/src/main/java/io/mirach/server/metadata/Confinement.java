@@ -3,6 +3,7 @@ package io.mirach.server.metadata;
 import io.mirach.model.AccessTable;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Export;
+import io.mirach.model.HostOrder;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.model.trust.Caller;
@@ -50,6 +51,11 @@ final class Confinement {
             for (Export export : after.accessTo(id).exports()) {
                 if (!image.accessTo(id).exports().contains(export)) {
                     access = access.with(access.get(id).withExport(export.orderedBy(project)));
+                }
+            }
+            for (HostOrder order : after.accessTo(id).hosts()) {
+                if (!image.accessTo(id).hosts().contains(order)) {
+                    access = access.with(access.get(id).withHost(order.orderedBy(project)));
                 }
             }
         }

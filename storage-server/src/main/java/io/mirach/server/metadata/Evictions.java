@@ -10,10 +10,10 @@ import java.util.stream.Stream;
 final class Evictions {
     private Evictions() {}
 
-    /** With the holder's attachment on its way out, and without its order or migration. */
+    /** With the holder's own attachment on its way out, and without its order or migration. */
     static VolumeAccess without(VolumeAccess access, String holder, String why) {
         return Migrations.endedBy(
-                access.releasing(held -> held.gateway().equals(holder), why)
+                access.releasing(held -> held.isOf(holder), why)
                         .withoutExports(order -> order.gateway().equals(holder)),
                 List.of(holder));
     }
@@ -42,7 +42,7 @@ final class Evictions {
     static MetaTransition ofGateway(MetaState state, ClusterImage image, String name, String why) {
         Stream<VolumeAccess> remainders =
                 image.access().volumesOf(name).stream()
-                        .map(id -> without(image.accessTo(id), name, why));
+                        .map(id -> without(image.accessTo(id), name, why).withoutPathsAt(name));
         MetaState next = applied(state, remainders, image.version());
         return MetaTransition.to(
                 next.withoutKeyOf(Role.GATEWAY, name),

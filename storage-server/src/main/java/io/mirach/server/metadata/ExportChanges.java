@@ -3,6 +3,7 @@ package io.mirach.server.metadata;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Export;
+import io.mirach.model.HostOrder;
 import io.mirach.model.ShellWord;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
@@ -29,10 +30,17 @@ final class ExportChanges {
                     "no gateway is named '" + export.gateway() + "'",
                     "mirach gateway ls");
         }
-        VolumeAccess before = image.accessTo(export.volume());
+        Predicate<HostOrder> hosts = HostChanges.against(export.mode());
+        VolumeAccess known = image.accessTo(export.volume());
+        VolumeAccess before = known.withoutHosts(hosts);
         boolean migrates = command.migrationWindowMs() > 0;
         Optional<MetaTransition> refusal =
-                migrates ? migrationRefusal(state, volume, before, export) : Optional.empty();
+                HostChanges.inUse(state, volume, known, hosts, command.force())
+                        .or(
+                                () ->
+                                        migrates
+                                                ? migrationRefusal(state, volume, before, export)
+                                                : Optional.empty());
         if (refusal.isPresent()) {
             return refusal.get();
         }
@@ -55,21 +63,38 @@ final class ExportChanges {
                         AttachmentChanges.reason(command.force(), export.gateway()));
         // Those of gateways that were in the way are withdrawn by now; another may come any time.
         Predicate<Export> inConflict = conflicting(after, export, migrates);
-        if (!command.force()) {
-            Optional<Export> other = after.exports().stream().filter(inConflict).findFirst();
-            if (other.isPresent()) {
-                return MetaTransition.refuse(
-                        state,
-                        ErrorCode.VOLUME_IN_USE,
-                        ordered(other.get(), volume),
-                        "withdraw that order with 'mirach detach "
-                                + volume.name()
-                                + " --gateway "
-                                + ShellWord.of(other.get().gateway())
-                                + "', or add --force to this attach");
-            }
-        }
-        return moved(state, image, before, after.withoutExports(inConflict), command);
+        return inUse(state, volume, after, inConflict, command.force())
+                .orElseGet(
+                        () ->
+                                moved(
+                                        state,
+                                        image,
+                                        known,
+                                        after.withoutExports(inConflict),
+                                        command));
+    }
+
+    /** VOLUME_IN_USE if an order is in the way, unless by force. */
+    static Optional<MetaTransition> inUse(
+            MetaState state,
+            Volume volume,
+            VolumeAccess access,
+            Predicate<Export> inTheWay,
+            boolean force) {
+        return access.exports().stream()
+                .filter(export -> !force && inTheWay.test(export))
+                .findFirst()
+                .map(
+                        other ->
+                                MetaTransition.refuse(
+                                        state,
+                                        ErrorCode.VOLUME_IN_USE,
+                                        ordered(other, volume),
+                                        "withdraw that order with 'mirach detach "
+                                                + volume.name()
+                                                + " --gateway "
+                                                + ShellWord.of(other.gateway())
+                                                + "', or add --force to this attach"));
     }
 
     static Optional<MetaTransition> refusalOfAnotherMode(

@@ -115,10 +115,15 @@ public final class Lapses {
     }
 
     private VolumeAccess remainder(VolumeAccess access) {
-        VolumeAccess left = access;
+        String project = after.volumes().get(access.volume()).project();
+        VolumeAccess left =
+                access.withoutHosts(order -> !order.tenant().orElse(project).equals(project));
         for (String holder : access.gateways()) {
             if (loses(access, holder)) {
                 left = Evictions.without(left, holder, "").withoutTraceOf(holder);
+            }
+            if (losesRight(access, holder)) {
+                left = left.withoutPathsAt(holder);
             } else if (hasReplacedKey(nameOf(holder))) {
                 // Its orders stand, but the epochs were the old key's.
                 left =
@@ -134,11 +139,14 @@ public final class Lapses {
     }
 
     private boolean loses(VolumeAccess access, String holder) {
+        String to = after.volumes().get(access.volume()).project();
+        return access.exportAt(holder).filter(order -> hasLapsed(order, to)).isPresent()
+                || losesRight(access, holder);
+    }
+
+    private boolean losesRight(VolumeAccess access, String holder) {
         String from = before.volumes().get(access.volume()).project();
         String to = after.volumes().get(access.volume()).project();
-        if (access.exportAt(holder).filter(order -> hasLapsed(order, to)).isPresent()) {
-            return true;
-        }
         Credential old = had.get(nameOf(holder));
         Credential now = has.get(nameOf(holder));
         if (now == null) {

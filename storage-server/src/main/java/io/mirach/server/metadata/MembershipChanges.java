@@ -84,7 +84,11 @@ final class MembershipChanges {
         }
         boolean used =
                 image.access().values().stream()
-                        .anyMatch(a -> a.heldBy(name).isPresent() || a.exportAt(name).isPresent());
+                        .anyMatch(
+                                a ->
+                                        a.heldBy(name).isPresent()
+                                                || a.exportAt(name).isPresent()
+                                                || a.hostsAt(name).findAny().isPresent());
         return used
                 ? MetaTransition.refuse(
                         state,

@@ -129,6 +129,7 @@ public record MetaRebuild(
 
             VolumeAccess nobody =
                     image.accessTo(volume.id())
+                            .withoutHosts(any -> true)
                             .releasing(
                                     any -> true, "the meta group was recovered, with possible loss")
                             .withoutExports(any -> true)

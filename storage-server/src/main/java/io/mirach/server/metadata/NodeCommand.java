@@ -94,6 +94,11 @@ public sealed interface NodeCommand extends MetaCommand {
 
     record AddGateway(Gateway gateway) implements NodeCommand {
         @Override
+        public int level() {
+            return gateway.nvmeUris().isEmpty() ? 0 : ClusterLevel.HOST_ORDERS;
+        }
+
+        @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return MembershipChanges.add(state, image, gateway);
         }

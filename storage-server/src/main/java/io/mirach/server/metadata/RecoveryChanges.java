@@ -101,7 +101,7 @@ final class RecoveryChanges {
             VolumeAccess before = current.accessTo(volume.id());
             VolumeAccess after =
                     AttachmentChanges.revoked(
-                            before,
+                            before.withoutHosts(any -> true),
                             before.held().toList(),
                             recovered + " was recovered, with possible loss");
             transition =

@@ -86,6 +86,8 @@ public final class Rights {
                     .ifPresent(volume -> requireAttach(caller, image, volume, attach));
         } else if (command instanceof AccessCommand.SetExport order) {
             requireReceivers(caller, order.export(), trust);
+        } else if (command instanceof HostCommand.Order order) {
+            order.gateways().forEach(gateway -> requireOwnGateway(caller, gateway, trust));
         } else if (command instanceof VolumeCommand.RemoveProject removal) {
             requireNoMembers(trust, removal.name());
         }
@@ -120,16 +122,20 @@ public final class Rights {
         }
     }
 
-    private static void requireReceivers(Caller caller, Export export, Trust trust) {
+    private static void requireOwnGateway(Caller caller, String gateway, Trust trust) {
         if (caller.role().isTenant()
-                && trust.keyOf(Role.GATEWAY, export.gateway())
+                && trust.keyOf(Role.GATEWAY, gateway)
                         .flatMap(trust::ofKey)
                         .filter(grant -> grant.covers(caller.tenant().orElseThrow()))
                         .isEmpty()) {
             throw new MirachException(
                     ErrorCode.NO_SUCH_GATEWAY,
-                    "no gateway of this project is named '" + export.gateway() + "'");
+                    "no gateway of this project is named '" + gateway + "'");
         }
+    }
+
+    private static void requireReceivers(Caller caller, Export export, Trust trust) {
+        requireOwnGateway(caller, export.gateway(), trust);
         for (String client : export.audience().map(Audience::clients).orElse(List.of())) {
             if (trust.keyOf(Role.CLIENT, client).isEmpty()) {
                 throw new MirachException(

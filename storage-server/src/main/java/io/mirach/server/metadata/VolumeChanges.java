@@ -214,6 +214,9 @@ final class VolumeChanges {
     /** VOLUME_IN_USE if somebody has it, or has the order to offer it. */
     static Optional<MetaTransition> inUse(MetaState state, ClusterImage image, Volume volume) {
         VolumeAccess access = image.accessTo(volume.id());
+        if (!access.hosts().isEmpty()) {
+            return HostChanges.inUse(state, volume, access, any -> true, false);
+        }
         if (access.attachments().isEmpty() && access.exports().isEmpty()) {
             return Optional.empty();
         }

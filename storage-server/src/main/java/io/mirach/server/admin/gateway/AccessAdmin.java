@@ -10,6 +10,7 @@ import io.mirach.model.ClusterLevel;
 import io.mirach.model.Export;
 import io.mirach.model.Gateway;
 import io.mirach.model.NbdUri;
+import io.mirach.model.ShellWord;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
@@ -38,7 +39,7 @@ public final class AccessAdmin {
     // A gateway that runs gives a volume back within less.
     private static final long GIVE_BACK_MS = 2_000;
     private static final long LEADS_STILL_MS = 500;
-    private static final Duration FENCE_TIMEOUT = Duration.ofSeconds(55);
+    static final Duration FENCE_TIMEOUT = Duration.ofSeconds(55);
 
     private final MetaLeader leader;
     private final GatewayAdmin gatewayAdmin;
@@ -194,7 +195,7 @@ public final class AccessAdmin {
         }
     }
 
-    private static MirachException late(String what, Duration waited) {
+    static MirachException late(String what, Duration waited) {
         return new MirachException(ErrorCode.TIMEOUT, what + " within " + waited.toMillis() + " ms")
                 .withRemedy("the order stands; repeat the request to wait longer");
     }
@@ -238,7 +239,7 @@ public final class AccessAdmin {
                 "the volume was not detached",
                 now ->
                         now.accessTo(id).attachments().stream()
-                                .noneMatch(left -> meant.map(left.gateway()::equals).orElse(true)));
+                                .noneMatch(left -> left.isOf(meant.orElse(left.gateway()))));
     }
 
     private static String only(String volume, List<String> gateways) {
@@ -263,8 +264,15 @@ public final class AccessAdmin {
         VolumeAccess access = image.accessTo(volume.id());
         List<Attachment> meant =
                 access.attachments().stream()
-                        .filter(a -> request.gateway().map(a.gateway()::equals).orElse(true))
+                        .filter(a -> a.isOf(request.gateway().orElse(a.gateway())))
                         .toList();
+        if (meant.isEmpty() && !access.hosts().isEmpty()) {
+            // To take it from one gateway would fence nobody: the host would go on.
+            String host = access.hosts().get(0).host();
+            throw new MirachException(
+                            ErrorCode.CONFLICT, "volume " + name + " is mapped for host " + host)
+                    .withRemedy("mirach detach " + name + " --host " + ShellWord.of(host));
+        }
         if (meant.isEmpty()) {
             throw new MirachException(
                     ErrorCode.NOT_ATTACHED,

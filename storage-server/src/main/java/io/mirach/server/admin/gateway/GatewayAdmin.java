@@ -6,6 +6,7 @@ import io.mirach.model.ClusterLevel;
 import io.mirach.model.ShellWord;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
+import io.mirach.model.VolumeId;
 import io.mirach.model.trust.Permission;
 import io.mirach.model.trust.Role;
 import io.mirach.protocol.ErrorCode;
@@ -127,6 +128,19 @@ public final class GatewayAdmin {
     }
 
     private void requireGone(ClusterImage image, String name) throws InterruptedException {
+        for (VolumeId id : image.access().volumesOf(name)) {
+            if (image.accessTo(id).hostsAt(name).findAny().isPresent()) {
+                throw new MirachException(
+                                ErrorCode.VOLUME_IN_USE,
+                                "gateway '"
+                                        + name
+                                        + "' serves "
+                                        + image.volumes().find(id).orElseThrow().name()
+                                        + " to a host")
+                        .withRemedy(
+                                "unmap it there; or add --force, which takes this path from the host");
+            }
+        }
         List<String> held =
                 image.access().values().stream()
                         .filter(access -> access.heldBy(name).isPresent())

@@ -35,7 +35,7 @@ public record IfMatch(Set<Long> ids, LongPredicate excluded) {
     private static final long NO_ID = -1;
     private static final Pattern ONE_VOLUME = Pattern.compile("/v1/(volumes|trash)/[^/].*");
     private static final Pattern CREATION =
-            Pattern.compile("/v1/volumes/[^/]+/(snapshots|clones|export)/?");
+            Pattern.compile("/v1/volumes/[^/]+/(snapshots|clones|export|hosts)/?");
 
     public IfMatch(Set<Long> ids) {
         this(ids, id -> false);

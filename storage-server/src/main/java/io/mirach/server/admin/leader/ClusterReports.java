@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.mirach.admin.AttachmentView;
 import io.mirach.admin.ExportView;
 import io.mirach.admin.GatewayView;
+import io.mirach.admin.HostOrderView;
 import io.mirach.admin.NodeSummary;
 import io.mirach.admin.ParentView;
 import io.mirach.admin.PgView;
@@ -313,7 +314,12 @@ public final class ClusterReports {
                 // A tenant does not see a parent in another project.
                 volume.origin()
                         .filter(origin -> image.volumes().containsKey(origin.volume()))
-                        .map(this::parent));
+                        .map(this::parent),
+                hosts(volume.id()));
+    }
+
+    public List<HostOrderView> hosts(VolumeId volume) {
+        return new HostReports(image, seen.gatewayRuns()).of(volume);
     }
 
     private ParentView parent(Origin origin) {
@@ -356,10 +362,13 @@ public final class ClusterReports {
                                 m ->
                                         new AttachmentView.MigrationView(
                                                 m.from(), m.to(), terms.leftMs(m))),
-                nbdUris(
-                        attachment.gateway(),
-                        volume,
-                        access.exportAt(attachment.gateway()).flatMap(Export::audience)));
+                attachment.nqn().isPresent()
+                        ? List.of()
+                        : nbdUris(
+                                attachment.gateway(),
+                                volume,
+                                access.exportAt(attachment.gateway()).flatMap(Export::audience)),
+                attachment.nqn());
     }
 
     public ExportView export(Export export) {
@@ -389,6 +398,7 @@ public final class ClusterReports {
                         .flatMap(id -> image.accessTo(id).held())
                         .filter(a -> a.gateway().equals(gateway.name()))
                         .map(a -> requireNonNull(image.volumes().get(a.volume())).name())
+                        .distinct()
                         .sorted()
                         .toList();
         return new GatewayView(
@@ -399,7 +409,8 @@ public final class ClusterReports {
                 seen.gatewayLastSeenMs(gateway.name()).orElse(-1),
                 held,
                 seen.endedExports(gateway.name()),
-                seen.gatewayHttpAddress(gateway.name()));
+                seen.gatewayHttpAddress(gateway.name()),
+                gateway.nvmeUris());
     }
 
     public NodeObservations observations() {

@@ -54,6 +54,7 @@ final class Parameters {
             case "trash" -> path(name, String.class, "The name that the volume had.");
             case "projects" -> path(name, String.class, "The project's name.");
             case "gateways" -> path(name, String.class, "The gateway's name.");
+            case "hosts" -> path(name, String.class, "The host's NQN.");
             case "nodes" -> path(name, String.class, "The node's name.");
             case "disks" -> path(name, String.class, "The disk's id.");
             case "pgs" -> path(name, int.class, "The placement group's number.");

@@ -1,4 +1,4 @@
-package io.mirach.nbd;
+package io.mirach.serving;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Bytes that all sessions of a server share. Grants in the order asked, so that a large request is
+ * Bytes that all sessions of a gateway share. Grants in the order asked, so that a large request is
  * not starved by small ones. Thread-safe; never blocks.
  */
 public final class MemoryBudget {
@@ -61,7 +61,7 @@ public final class MemoryBudget {
         lendableBytes.addAndGet(lentBytes);
     }
 
-    long lendableBytes() {
+    public long lendableBytes() {
         return lendableBytes.get();
     }
 
@@ -125,21 +125,21 @@ public final class MemoryBudget {
     }
 
     /** Whether anyone waits. */
-    synchronized boolean contended() {
+    public synchronized boolean contended() {
         return !waiting.isEmpty();
     }
 
-    synchronized long freeBytes() {
+    public synchronized long freeBytes() {
         return freeBytes;
     }
 
     private List<Wish> grantWhatFits() {
-        if (waiting.isEmpty() || waiting.peek().bytes > freeBytes) {
+        if (waiting.isEmpty() || waiting.element().bytes > freeBytes) {
             return List.of();
         }
         List<Wish> grants = new ArrayList<>();
-        while (!waiting.isEmpty() && waiting.peek().bytes <= freeBytes) {
-            Wish wish = waiting.poll();
+        while (!waiting.isEmpty() && waiting.element().bytes <= freeBytes) {
+            Wish wish = waiting.remove();
             wish.granted = true;
             freeBytes -= wish.bytes;
             grants.add(wish);

@@ -1,38 +1,45 @@
-package io.mirach.nbd;
+package io.mirach.serving;
+
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The memory that one session holds for payloads: what the budget of all sessions lends at once,
  * then what has to be queued for. At most one request waits.
  */
 // Confined to the session's event loop.
-final class SessionMemory {
+public final class SessionMemory<R extends Reservation> {
     private final MemoryBudget budget;
     private final Runnable onGranted;
     private final long maxPooledBytes;
-    private final int contexts;
+    private final ToLongFunction<R> bytesFor;
     private long borrowedBytes;
     private long pooledBytes;
-    private MemoryBudget.Wish wish;
+    private MemoryBudget.@Nullable Wish wish;
 
     /** Set by whoever releases memory; read after the hop that {@code onGranted} makes. */
     private volatile boolean wishGranted;
 
     /**
-     * @param contexts how many a BLOCK_STATUS is answered for
+     * @param maxPooledBytes of what is queued for
      * @param onGranted called on any thread when {@link #takeGrant} may succeed
      */
-    SessionMemory(NbdLimits limits, MemoryBudget budget, int contexts, Runnable onGranted) {
-        this.contexts = contexts;
+    public SessionMemory(
+            MemoryBudget budget,
+            long maxPooledBytes,
+            ToLongFunction<R> bytesFor,
+            Runnable onGranted) {
+        this.bytesFor = bytesFor;
         this.budget = budget;
         this.onGranted = onGranted;
-        this.maxPooledBytes = limits.maxPooledBytesPerConnection();
+        this.maxPooledBytes = maxPooledBytes;
     }
 
     /**
      * Holds memory for a request, or returns false: then {@link #takeGrant} is to be tried later.
      */
-    boolean reserve(Request request) {
-        long bytes = bytesFor(request);
+    public boolean reserve(R request) {
+        long bytes = bytesFor.applyAsLong(request);
         if (borrow(request, bytes)) {
             return true;
         }
@@ -55,24 +62,24 @@ final class SessionMemory {
     }
 
     /** Tries again for a request that {@link #reserve} refused, after memory was released. */
-    boolean takeGrant(Request request) {
+    public boolean takeGrant(R request) {
         if (wish == null) {
             return reserve(request);
         }
         if (!wishGranted) {
             // What this session has given back since may do.
-            boolean borrowed = borrow(request, bytesFor(request));
+            boolean borrowed = borrow(request, bytesFor.applyAsLong(request));
             if (borrowed) {
                 cancel();
             }
             return borrowed;
         }
         wish = null;
-        hold(request, bytesFor(request));
+        hold(request, bytesFor.applyAsLong(request));
         return true;
     }
 
-    private boolean borrow(Request request, long bytes) {
+    private boolean borrow(R request, long bytes) {
         if (!budget.tryLend(bytes, borrowedBytes)) {
             return false;
         }
@@ -81,7 +88,7 @@ final class SessionMemory {
         return true;
     }
 
-    private void hold(Request request, long bytes) {
+    private void hold(R request, long bytes) {
         pooledBytes += bytes;
         request.reservedBytes = bytes;
         request.pooled = true;
@@ -92,7 +99,7 @@ final class SessionMemory {
     }
 
     /** Gives back what a request holds; nothing the second time. */
-    void release(Request request) {
+    public void release(R request) {
         long bytes = request.reservedBytes;
         request.reservedBytes = 0;
         if (bytes == 0) {
@@ -108,24 +115,14 @@ final class SessionMemory {
     }
 
     /** Withdraws the wish of the request that waits, if any. */
-    void cancel() {
+    public void cancel() {
         if (wish != null) {
             budget.cancel(wish);
             wish = null;
         }
     }
 
-    boolean holdsPooled() {
+    public boolean holdsPooled() {
         return pooledBytes > 0;
-    }
-
-    private long bytesFor(Request request) {
-        return switch (request.type) {
-            case NbdProtocol.CMD_READ, NbdProtocol.CMD_WRITE -> request.lengthBytes;
-            case NbdProtocol.CMD_BLOCK_STATUS ->
-                    BlockStatus.maxReplyBytes(request.lengthBytes, contexts);
-            case NbdProtocol.CMD_CACHE -> Math.min(request.lengthBytes, Prefetch.STEP_BYTES);
-            default -> 0;
-        };
     }
 }

@@ -1,4 +1,4 @@
-package io.mirach.nbd;
+package io.mirach.serving;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -12,14 +12,14 @@ import java.util.function.IntSupplier;
  * The buffers that clients' bytes are received in. A client that may send no more for the moment
  * keeps one of them, so they are the smaller the more clients there are.
  */
-final class ReceiveBuffers extends AdaptiveRecvByteBufAllocator {
+public final class ReceiveBuffers extends AdaptiveRecvByteBufAllocator {
     private static final int MIN_BYTES = 16 << 10;
     private static final int MAX_BYTES = 256 << 10;
     private static final int ALL_BYTES = 64 << 20;
 
     private final IntSupplier connections;
 
-    ReceiveBuffers(IntSupplier connections) {
+    public ReceiveBuffers(IntSupplier connections) {
         super(512, MIN_BYTES, MAX_BYTES);
         this.connections = connections;
     }

@@ -1,44 +1,45 @@
-package io.mirach.nbd;
+package io.mirach.serving;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.CompositeByteBuf;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Gathers a WRITE's payload as it arrives. Memory follows the bytes that have arrived, never the
+ * Gathers a write's payload as it arrives. Memory follows the bytes that have arrived, never the
  * announced length. Pieces are kept as slices of what the socket delivered; only small ones are
  * copied together, since each slice keeps its whole buffer alive, and a client that sends byte by
  * byte would make millions of them.
  */
 // Confined to the session's event loop.
-final class PayloadCollector {
+public final class PayloadCollector {
     private static final int SLICE_BYTES = 16 << 10;
     private static final int GATHER_BYTES = 64 << 10;
 
     private final ByteBufAllocator allocator;
-    private CompositeByteBuf parts;
-    private ByteBuf gathered;
+    private @Nullable CompositeByteBuf parts;
+    private @Nullable ByteBuf gathered;
     private int remainingBytes;
 
-    PayloadCollector(ByteBufAllocator allocator) {
+    public PayloadCollector(ByteBufAllocator allocator) {
         this.allocator = allocator;
     }
 
     /** Starts the next payload. */
-    void expect(int lengthBytes) {
+    public void expect(int lengthBytes) {
         remainingBytes = lengthBytes;
     }
 
-    boolean isComplete() {
+    public boolean isComplete() {
         return remainingBytes == 0;
     }
 
-    int remainingBytes() {
+    public int remainingBytes() {
         return remainingBytes;
     }
 
     /** Moves what belongs to the payload from {@code in}, which stays the caller's. */
-    void take(ByteBuf in) {
+    public void take(ByteBuf in) {
         int takenBytes = Math.min(remainingBytes, in.readableBytes());
         boolean whole = parts == null && gathered == null && takenBytes == remainingBytes;
         if (whole) {
@@ -87,7 +88,7 @@ final class PayloadCollector {
     }
 
     /** Hands the complete payload over to the caller. */
-    ByteBuf complete() {
+    public ByteBuf complete() {
         if (parts == null) {
             ByteBuf only = gathered == null ? allocator.buffer(0, 0) : gathered;
             gathered = null;
@@ -99,7 +100,7 @@ final class PayloadCollector {
         return whole;
     }
 
-    void release() {
+    public void release() {
         if (gathered != null) {
             gathered.release();
             gathered = null;

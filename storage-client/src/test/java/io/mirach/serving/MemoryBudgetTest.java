@@ -1,4 +1,4 @@
-package io.mirach.nbd;
+package io.mirach.serving;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

@@ -1,0 +1,163 @@
+package io.mirach.nvme;
+
+import io.mirach.client.VolumeIo;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import io.netty.buffer.ByteBuf;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** What the commands of an I/O queue mean: which are in order, and their calls of the volume. */
+final class BlockCommands {
+    private static final int FLUSH = 0x00;
+    private static final int WRITE = 0x01;
+    private static final int READ = 0x02;
+    private static final int WRITE_ZEROES = 0x08;
+    private static final int DATASET_MANAGEMENT = 0x09;
+
+    private static final int ALL_NAMESPACES = -1;
+    private static final int DEALLOCATE = 1 << 2;
+    private static final int RANGE_BYTES = 16;
+    private static final int MAX_RANGES = 256;
+
+    private BlockCommands() {}
+
+    /** SUCCESS if it may be started. */
+    static Status judge(Command command, Subsystem subsystem) {
+        if (!changes(command) && command.opcode != READ && command.opcode != FLUSH) {
+            return Status.INVALID_OPCODE;
+        }
+        if (command.fused) {
+            return Status.INVALID_FIELD;
+        }
+        if (command.namespace != Identity.NAMESPACE_ID
+                && (command.opcode != FLUSH || command.namespace != ALL_NAMESPACES)) {
+            return Status.INVALID_NAMESPACE;
+        }
+        if (changes(command) && subsystem.isReadOnly()) {
+            return Status.WRITE_PROTECTED;
+        }
+        Status form = form(command);
+        boolean hasRange = command.opcode != FLUSH && command.opcode != DATASET_MANAGEMENT;
+        return form == Status.SUCCESS
+                        && hasRange
+                        && !liesWithin(
+                                firstSector(command), sectors(command), subsystem.sizeBytes())
+                ? Status.OUT_OF_RANGE
+                : form;
+    }
+
+    private static Status form(Command command) {
+        long bytes = sectors(command) * Identity.SECTOR_BYTES;
+        return switch (command.opcode) {
+            case READ, WRITE -> {
+                if (bytes > Pdu.MAX_TRANSFER_BYTES) {
+                    yield Status.INVALID_FIELD;
+                }
+                yield command.opcode == READ
+                        ? command.expectsData(bytes)
+                        : command.bringsData(bytes);
+            }
+            // Linux sends space for all ranges, however few it uses.
+            case DATASET_MANAGEMENT ->
+                    command.lengthBytes < (long) ranges(command) * RANGE_BYTES
+                                    || command.lengthBytes > MAX_RANGES * RANGE_BYTES
+                            ? Status.INVALID_DATA_LENGTH
+                            : command.bringsData(command.lengthBytes);
+            default -> command.hasData() ? Status.INVALID_DATA_LENGTH : Status.SUCCESS;
+        };
+    }
+
+    /** Sector numbers are unsigned on the wire; nothing here may wrap. */
+    private static boolean liesWithin(long first, long sectors, long sizeBytes) {
+        return first >= 0 && first <= sizeBytes / Identity.SECTOR_BYTES - sectors;
+    }
+
+    private static long firstSector(Command command) {
+        return ((long) command.dword11 << 32) | Integer.toUnsignedLong(command.dword10);
+    }
+
+    private static long sectors(Command command) {
+        return (command.dword12 & 0xffff) + 1L;
+    }
+
+    private static int ranges(Command command) {
+        return (command.dword10 & 0xff) + 1;
+    }
+
+    static boolean changes(Command command) {
+        return bringsData(command) || command.opcode == WRITE_ZEROES;
+    }
+
+    static boolean bringsData(Command command) {
+        return command.opcode == WRITE || command.opcode == DATASET_MANAGEMENT;
+    }
+
+    /** For its data in either direction. */
+    static long memoryBytes(Command command) {
+        return command.opcode == READ || bringsData(command) ? command.lengthBytes : 0;
+    }
+
+    /**
+     * Starts one that was judged, and takes its data.
+     *
+     * @return completes when nothing of it is on its way any more: with the data of a read, which
+     *     the caller owns, or with null
+     */
+    static CompletableFuture<?> start(Command command, VolumeIo volume, Traffic traffic) {
+        long offsetBytes = firstSector(command) * Identity.SECTOR_BYTES;
+        switch (command.opcode) {
+            case READ -> {
+                traffic.reads.increment();
+                traffic.readBytes.add(command.lengthBytes);
+                return volume.read(offsetBytes, (int) command.lengthBytes);
+            }
+            case WRITE -> {
+                traffic.writes.increment();
+                traffic.writtenBytes.add(command.lengthBytes);
+                return volume.write(offsetBytes, command.takeData());
+            }
+            case WRITE_ZEROES -> {
+                // Always a hole, as NVMe allows: Linux 6.1 never asks for one.
+                return volume.writeZeroes(
+                        offsetBytes, sectors(command) * Identity.SECTOR_BYTES, false);
+            }
+            case DATASET_MANAGEMENT -> {
+                ByteBuf ranges = command.takeData();
+                try {
+                    return (command.dword11 & DEALLOCATE) == 0
+                            ? CompletableFuture.completedFuture(null)
+                            : discard(ranges, ranges(command), volume);
+                } finally {
+                    ranges.release();
+                }
+            }
+            default -> {
+                // What was answered is durable.
+                return CompletableFuture.completedFuture(null);
+            }
+        }
+    }
+
+    /** Borrows the ranges. */
+    private static CompletableFuture<Void> discard(ByteBuf ranges, int count, VolumeIo volume) {
+        for (int at = 0; at < count * RANGE_BYTES; at += RANGE_BYTES) {
+            if (!liesWithin(
+                    ranges.getLongLE(at + 8),
+                    ranges.getUnsignedIntLE(at + 4),
+                    volume.sizeBytes())) {
+                return CompletableFuture.failedFuture(
+                        new MirachException(ErrorCode.OUT_OF_RANGE, "a range beyond the end"));
+            }
+        }
+        List<CompletableFuture<Void>> all = new ArrayList<>();
+        for (int at = 0; at < count * RANGE_BYTES; at += RANGE_BYTES) {
+            all.add(
+                    volume.discard(
+                            ranges.getLongLE(at + 8) * Identity.SECTOR_BYTES,
+                            ranges.getUnsignedIntLE(at + 4) * Identity.SECTOR_BYTES));
+        }
+        return CompletableFuture.allOf(all.toArray(CompletableFuture<?>[]::new));
+    }
+}

@@ -1,0 +1,248 @@
+package io.mirach.nvme;
+
+import io.mirach.client.VolumeIo;
+import io.mirach.model.HostOrder;
+import io.mirach.model.PathState;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One host's admin connection and its I/O connections. Guarded by its subsystem's monitor: methods
+ * that connections call take it themselves.
+ *
+ * <p>A request does not prove that its host still wants it. It may have waited here while the host
+ * gave this controller up, repeated it on another path and wrote newer data. So a controller serves
+ * only under the epoch to which it is <em>bound</em>, and binding takes a round trip to the host
+ * that begins after the epoch is live. Whoever serves the host after that needs a newer epoch.
+ */
+final class Controller {
+    static final int MAX_IO_QUEUES = 4;
+
+    /** What the host is told of by an answer to its Asynchronous Event Request. */
+    enum Notice {
+        PATH_CHANGED(1 << 11, 0x0c_03_02),
+        NAMESPACE_CHANGED(1 << 8, 0x04_00_02);
+
+        /** In the features that the host sets, and in those that are offered. */
+        final int bit;
+
+        /** The log page to read, the event, and that it is a notice. */
+        final int result;
+
+        Notice(int bit, int result) {
+            this.bit = bit;
+            this.result = result;
+        }
+    }
+
+    private static final int NO_REQUEST = -1;
+
+    final Subsystem subsystem;
+    final int id;
+    final UUID hostId;
+    private final QueueConnection admin;
+    private final Map<Integer, IoQueue> queues = new HashMap<>();
+    private final Set<Notice> due = EnumSet.noneOf(Notice.class);
+    // Changes on their way, and one more until I/O has ended.
+    private final AtomicInteger unsettled = new AtomicInteger(1);
+    private final CompletableFuture<Void> settled = new CompletableFuture<>();
+    private volatile @Nullable VolumeIo bound;
+    // A live epoch that waits for its round trip, and whether that has begun.
+    private @Nullable VolumeIo offered;
+    private boolean tripBegun;
+    private int eventRequest = NO_REQUEST;
+    private int enabledNotices;
+    private boolean hostKnowsNonOptimized;
+    private boolean holdsIo;
+    private boolean enabled;
+    private boolean ioEnded;
+
+    Controller(Subsystem subsystem, int id, UUID hostId, QueueConnection admin) {
+        this.subsystem = subsystem;
+        this.id = id;
+        this.hostId = hostId;
+        this.admin = admin;
+    }
+
+    /** The volume to read from; null while it is not bound. */
+    @Nullable VolumeIo bound() {
+        return bound;
+    }
+
+    /** The volume to change, after which {@link #endChange} is due; null while it is not bound. */
+    @Nullable VolumeIo beginChange() {
+        // Counted first: whoever ends this controller sees the change, or is seen by it.
+        unsettled.incrementAndGet();
+        VolumeIo volume = bound;
+        if (volume == null) {
+            endChange();
+        }
+        return volume;
+    }
+
+    void endChange() {
+        if (unsettled.decrementAndGet() == 0) {
+            settled.complete(null);
+        }
+    }
+
+    /** Whether I/O that found it unbound may wait. Then its queue is told when to try again. */
+    boolean letsWait() {
+        synchronized (subsystem) {
+            if (ioEnded) {
+                return false;
+            }
+            holdsIo = true;
+            boolean waits = bound != null || subsystem.letsWait(hostKnowsNonOptimized);
+            if (bound != null || !waits) {
+                releaseHeldIo();
+            }
+            return waits;
+        }
+    }
+
+    boolean holdsIo() {
+        return holdsIo;
+    }
+
+    private void releaseHeldIo() {
+        if (holdsIo) {
+            holdsIo = false;
+            queues.values().forEach(IoQueue::tryHeldAgain);
+        }
+    }
+
+    /** That epoch is live. */
+    void bindTo(VolumeIo volume) {
+        if (ioEnded) {
+            return;
+        }
+        if (queues.isEmpty()) {
+            // The answer to the Connect of each I/O queue begins the round trip.
+            bound = volume;
+        } else {
+            offered = volume;
+            tripBegun = false;
+            notice(Notice.PATH_CHANGED);
+        }
+    }
+
+    void unbind() {
+        bound = null;
+        offered = null;
+    }
+
+    void pathChanged(PathState state) {
+        notice(Notice.PATH_CHANGED);
+        if (state == PathState.INACCESSIBLE) {
+            hostKnowsNonOptimized = false;
+            releaseHeldIo();
+        }
+    }
+
+    /** The host reads the state of its path. */
+    LogPages.Path readPath() {
+        synchronized (subsystem) {
+            hostKnowsNonOptimized = subsystem.state() == PathState.NON_OPTIMIZED;
+            return new LogPages.Path(subsystem.state(), subsystem.stateChanges());
+        }
+    }
+
+    void notice(Notice notice) {
+        synchronized (subsystem) {
+            due.add(notice);
+            tellWhatIsDue();
+        }
+    }
+
+    void enableNotices(int bits) {
+        synchronized (subsystem) {
+            enabledNotices = bits;
+            tellWhatIsDue();
+        }
+    }
+
+    /**
+     * False if one is open already. So a request proves that the host had the answer to the one
+     * before; and Linux sends it only while it still uses this controller.
+     */
+    boolean requestEvent(int commandId) {
+        synchronized (subsystem) {
+            if (eventRequest != NO_REQUEST) {
+                return false;
+            }
+            eventRequest = commandId;
+            if (offered != null && tripBegun) {
+                bound = offered;
+                offered = null;
+                releaseHeldIo();
+            }
+            tellWhatIsDue();
+            return true;
+        }
+    }
+
+    private void tellWhatIsDue() {
+        for (Notice notice : Notice.values()) {
+            if (eventRequest != NO_REQUEST
+                    && (enabledNotices & notice.bit) != 0
+                    && due.remove(notice)) {
+                admin.answerSoon(eventRequest, notice.result);
+                eventRequest = NO_REQUEST;
+                tripBegun = true;
+            }
+        }
+    }
+
+    void enable() {
+        synchronized (subsystem) {
+            enabled = true;
+        }
+    }
+
+    /** False unless the controller takes an I/O queue of that number now. */
+    boolean join(int queueId, IoQueue queue) {
+        synchronized (subsystem) {
+            return enabled
+                    && !ioEnded
+                    && queueId <= MAX_IO_QUEUES
+                    && queue.connection().peer().isAdmittedBy(subsystem.order())
+                    && queues.putIfAbsent(queueId, queue) == null;
+        }
+    }
+
+    boolean isAdmittedBy(HostOrder order) {
+        return admin.peer().isAdmittedBy(order)
+                && queues.values().stream()
+                        .allMatch(queue -> queue.connection().peer().isAdmittedBy(order));
+    }
+
+    /**
+     * Starts nothing more, and closes the I/O connections. The admin connection stays: Linux closes
+     * the others first, and would then wait a minute for an answer to its shutdown.
+     */
+    void endIo() {
+        synchronized (subsystem) {
+            if (!ioEnded) {
+                ioEnded = true;
+                holdsIo = false;
+                unbind();
+                queues.values().forEach(queue -> queue.connection().finishSoon());
+                endChange();
+            }
+        }
+    }
+
+    /** Completes when none of its changes is on its way any more. */
+    CompletableFuture<Void> end() {
+        endIo();
+        admin.finishSoon();
+        return settled;
+    }
+}

@@ -1,0 +1,19 @@
+package io.mirach.nvme;
+
+import java.time.Duration;
+
+/**
+ * What the target allows its hosts.
+ *
+ * @param maxConnections one more ends the oldest that is no queue yet; without any, it is closed
+ * @param handshakeTimeout until a connection is a queue
+ * @param stallTimeout for the rest of a PDU, for data that was asked for, and for taking replies
+ * @param peerTimeout see {@link io.mirach.serving.TcpListeners#configure}
+ * @param maxPooledBytes of the shared memory, for one connection
+ */
+public record NvmeLimits(
+        int maxConnections,
+        Duration handshakeTimeout,
+        Duration stallTimeout,
+        Duration peerTimeout,
+        long maxPooledBytes) {}

@@ -1,0 +1,22 @@
+package io.mirach.nvme;
+
+import io.mirach.model.HostOrder;
+import java.net.InetSocketAddress;
+
+/**
+ * The other end of a connection.
+ *
+ * @param plain whether it came to an address for other hosts; else {@link LocalPeers} judges it
+ */
+record Peer(InetSocketAddress remote, InetSocketAddress local, boolean plain) {
+    boolean isAdmittedBy(HostOrder order) {
+        // Java appends the network card to an IPv6 address.
+        String address = remote.getAddress().getHostAddress().replaceFirst("%.*", "");
+        return !plain || order.addresses().contains(address);
+    }
+
+    @Override
+    public String toString() {
+        return remote.getAddress().getHostAddress() + " port " + remote.getPort();
+    }
+}

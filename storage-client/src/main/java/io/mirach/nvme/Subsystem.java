@@ -1,0 +1,259 @@
+package io.mirach.nvme;
+
+import io.mirach.client.VolumeIo;
+import io.mirach.model.Attachment;
+import io.mirach.model.HostOrder;
+import io.mirach.model.PathState;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.FutureFailure;
+import io.mirach.protocol.MirachException;
+import java.time.Duration;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One host order at this gateway: whether it holds the host's attachment, the state of the path
+ * that follows from that, and the host's one controller. Thread-safe; never blocks. Its monitor
+ * also guards its controllers. The reasons are in docs/internals/nvme.md.
+ */
+public final class Subsystem {
+    private static final Logger LOG = LoggerFactory.getLogger(Subsystem.class);
+    private static final long FIRST_REST_NANOS = Duration.ofSeconds(2).toNanos();
+    private static final long LONGEST_REST_NANOS = Duration.ofSeconds(30).toNanos();
+    // Ids from 0xfff0 on are reserved.
+    private static final int CONTROLLER_PAIRS = 0x7ff0;
+
+    /** The cluster, as one order needs it. Never blocks. */
+    public interface Cluster {
+        /** A new epoch in place of the host's present one; CONFLICT if that has just changed. */
+        CompletableFuture<VolumeIo> takeOver();
+
+        /** Whether the map says that this gateway is to hold the attachment, also without I/O. */
+        boolean isDue();
+
+        boolean hearsLeader();
+
+        /** The path has another state, or its host has come or gone. */
+        void changed();
+
+        long nanoTime();
+    }
+
+    /**
+     * What does not change while an order stands.
+     *
+     * @param gateway this one
+     */
+    public record Names(String volume, UUID namespace, String gateway) {}
+
+    final Traffic traffic = new Traffic();
+    private final Names names;
+    private final Cluster cluster;
+    private volatile HostOrder order;
+    private volatile long sizeBytes;
+    private @Nullable VolumeIo volume;
+    private @Nullable Controller controller;
+    private CompletableFuture<Void> settled = CompletableFuture.completedFuture(null);
+    private PathState state = PathState.NON_OPTIMIZED;
+    private long stateChanges;
+    private boolean takingOver;
+    private boolean ended;
+    // For how long the path was last made inaccessible, and until when; 0 if it never was.
+    private long restNanos;
+    private long restEndNanos;
+    private int controllerPair = ThreadLocalRandom.current().nextInt(CONTROLLER_PAIRS);
+
+    public Subsystem(Names names, HostOrder order, long sizeBytes, Cluster cluster) {
+        this.names = names;
+        this.order = order;
+        this.sizeBytes = sizeBytes;
+        this.cluster = cluster;
+    }
+
+    public Names names() {
+        return names;
+    }
+
+    public HostOrder order() {
+        return order;
+    }
+
+    long sizeBytes() {
+        return sizeBytes;
+    }
+
+    boolean isReadOnly() {
+        return order.mode() == Attachment.Mode.READ_ONLY;
+    }
+
+    public synchronized PathState state() {
+        return state;
+    }
+
+    long stateChanges() {
+        return stateChanges;
+    }
+
+    public synchronized boolean isConnected() {
+        return controller != null;
+    }
+
+    /** Follows a newer map. */
+    public synchronized void follow(HostOrder now, long nowSizeBytes) {
+        boolean resized = nowSizeBytes != sizeBytes;
+        order = now;
+        sizeBytes = nowSizeBytes;
+        if (controller != null && !controller.isAdmittedBy(now)) {
+            disconnect(controller, "its address is no longer in the order");
+        }
+        if (controller != null && resized) {
+            controller.notice(Controller.Notice.NAMESPACE_CHANGED);
+        }
+        look();
+    }
+
+    /** Does what is due by now. To be called a few times a second. */
+    public synchronized void look() {
+        if (ended) {
+            return;
+        }
+        boolean hears = cluster.hearsLeader();
+        boolean rests = restNanos > 0 && cluster.nanoTime() - restEndNanos < 0;
+        if (volume != null) {
+            enter(hears ? PathState.OPTIMIZED : PathState.NON_OPTIMIZED);
+        } else {
+            enter(hears && !rests ? PathState.NON_OPTIMIZED : PathState.INACCESSIBLE);
+            boolean wanted = (controller != null && controller.holdsIo()) || cluster.isDue();
+            if (wanted && state == PathState.NON_OPTIMIZED) {
+                takeOver();
+            }
+        }
+    }
+
+    private void enter(PathState next) {
+        if (next != state) {
+            state = next;
+            stateChanges++;
+            if (controller != null) {
+                controller.pathChanged(next);
+            }
+            cluster.changed();
+        }
+    }
+
+    /** Whether I/O of a controller that is not bound may wait. If so, its wait is cared for. */
+    boolean letsWait(boolean hostKnowsNonOptimized) {
+        if (volume == null && state == PathState.NON_OPTIMIZED && hostKnowsNonOptimized) {
+            takeOver();
+            return true;
+        }
+        return volume != null || (takingOver && state != PathState.INACCESSIBLE);
+    }
+
+    private void takeOver() {
+        if (!takingOver) {
+            takingOver = true;
+            cluster.takeOver().whenComplete(this::tookOver);
+        }
+    }
+
+    private synchronized void tookOver(@Nullable VolumeIo granted, @Nullable Throwable failure) {
+        takingOver = false;
+        if (ended) {
+            return;
+        }
+        if (granted == null) {
+            MirachException refusal = FutureFailure.named(failure);
+            // After a conflict the next look goes by a newer map.
+            if (refusal.code() != ErrorCode.CONFLICT) {
+                LOG.warn("cannot attach {}: {}", this, refusal.toString());
+                rest();
+            }
+            return;
+        }
+        volume = granted;
+        if (controller != null) {
+            controller.bindTo(granted);
+        }
+        look();
+        granted.closed().whenComplete((closed, reason) -> lost(reason));
+    }
+
+    private synchronized void lost(@Nullable Throwable reason) {
+        volume = null;
+        if (controller != null) {
+            controller.unbind();
+        }
+        if (!ended) {
+            LOG.info("holds {} no more: {}", this, String.valueOf(FutureFailure.cause(reason)));
+            rest();
+        }
+    }
+
+    /** Two gateways must not take the attachment from each other all the time. */
+    private void rest() {
+        long now = cluster.nanoTime();
+        boolean repeated = restNanos > 0 && now - restEndNanos < LONGEST_REST_NANOS;
+        restNanos = repeated ? Math.min(2 * restNanos, LONGEST_REST_NANOS) : FIRST_REST_NANOS;
+        restEndNanos = now + restNanos;
+        look();
+    }
+
+    /**
+     * A new controller in place of the host's old one; null once the order has ended. It must not
+     * be shown to the host before {@link #settled} is done.
+     */
+    synchronized @Nullable Controller connect(QueueConnection admin, UUID hostId) {
+        HostOrder.Path path = order.pathAt(names.gateway()).orElse(null);
+        if (ended || path == null) {
+            return null;
+        }
+        if (controller != null) {
+            disconnect(controller, "its host has connected anew");
+        }
+        controllerPair = (controllerPair + 1) % CONTROLLER_PAIRS;
+        int id = 2 * controllerPair + (path.even() ? 2 : 1);
+        controller = new Controller(this, id, hostId, admin);
+        if (volume != null) {
+            controller.bindTo(volume);
+        }
+        cluster.changed();
+        return controller;
+    }
+
+    /** Completes when no write of an ended controller is on its way any more. */
+    synchronized CompletableFuture<Void> settled() {
+        return settled.copy();
+    }
+
+    synchronized @Nullable Controller controller(int id) {
+        return controller != null && controller.id == id ? controller : null;
+    }
+
+    /** Ends a controller and its connections, unless that was done before. */
+    synchronized void disconnect(Controller which, String why) {
+        if (which == controller) {
+            LOG.info("controller {} of {} ends: {}", which.id, this, why);
+            controller = null;
+            settled = CompletableFuture.allOf(settled, which.end());
+            cluster.changed();
+        }
+    }
+
+    /** The order no longer names this gateway, or the gateway ends. */
+    public synchronized void end(String why) {
+        ended = true;
+        if (controller != null) {
+            disconnect(controller, why);
+        }
+    }
+
+    @Override
+    public String toString() {
+        return names.volume() + " for " + order.host();
+    }
+}

@@ -1,0 +1,132 @@
+package io.mirach.server.admin.gateway;
+
+import io.mirach.admin.HostOrderRequest;
+import io.mirach.admin.HostOrderView;
+import io.mirach.model.Attachment;
+import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
+import io.mirach.model.HostOrder;
+import io.mirach.model.VolumeAccess;
+import io.mirach.model.VolumeId;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import io.mirach.server.admin.http.Paging;
+import io.mirach.server.admin.leader.ClusterReports;
+import io.mirach.server.admin.leader.MetaLeader;
+import io.mirach.server.admin.volume.NamedVolume;
+import io.mirach.server.cluster.ClusterService;
+import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.metadata.HostCommand;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/** The admin API's part about host orders, on the meta leader. Blocks. Thread-safe. */
+public record HostAdmin(
+        MetaLeader leader,
+        GatewayAdmin gatewayAdmin,
+        ClusterService service,
+        NodeObservations observations) {
+    /** By volume; the hosts of one volume in no order that means anything. */
+    public List<HostOrderView> all(Paging paging) {
+        ClusterImage image = leader.readyImage();
+        ClusterReports reports = leader.reports(image);
+        return paging.of(
+                        paging.volumes(image)
+                                .flatMap(volume -> reports.hosts(volume.id()).stream())
+                                .sorted(Comparator.comparing(HostAdmin::place)),
+                        HostAdmin::place)
+                .toList();
+    }
+
+    private static Paging.Cursor place(HostOrderView order) {
+        // The last 48 bits of its UUID.
+        String nqn = order.subsystem();
+        return new Paging.Cursor(
+                order.volume(), Long.parseLong(nqn.substring(nqn.lastIndexOf('-') + 1), 16));
+    }
+
+    /**
+     * @param patience for how long to wait until a gateway can serve the host
+     */
+    public HostOrderView order(NamedVolume named, HostOrderRequest request, Duration patience)
+            throws InterruptedException {
+        ClusterImage image = leader.readyImage();
+        VolumeId volume = named.in(image).id();
+        leader.requireLevel(ClusterLevel.HOST_ORDERS, "a host order");
+        String host = request.host();
+        long version =
+                leader.change(
+                                new HostCommand.Order(
+                                        volume,
+                                        host,
+                                        request.mode(),
+                                        request.gateways().isEmpty()
+                                                ? List.of(gatewayAdmin.only(image))
+                                                : request.gateways(),
+                                        request.addresses(),
+                                        UUID.randomUUID(),
+                                        request.force(),
+                                        service.expired(volume)))
+                        .mapVersion();
+        ClusterImage ordered = leader.settled(now -> now.version() >= version);
+        if (!patience.isZero()) {
+            ordered =
+                    leader.settled(
+                            now -> isDecided(now.accessTo(volume), host), patience.toMillis());
+            if (!isDecided(ordered.accessTo(volume), host)) {
+                throw AccessAdmin.late("no gateway has attached the volume", patience);
+            }
+        }
+        return leader.reports(ordered).hosts(volume).stream()
+                .filter(order -> order.host().equals(host))
+                .findFirst()
+                .orElseThrow(
+                        () ->
+                                new MirachException(
+                                        ErrorCode.CONFLICT, "the order was withdrawn meanwhile"));
+    }
+
+    /** A second gateway attaches only when the host's I/O comes: there is nothing to wait for. */
+    private boolean isDecided(VolumeAccess access, String host) {
+        Optional<HostOrder> order = access.orderOf(host);
+        if (order.isEmpty()
+                || access.heldFor(host)
+                        .filter(held -> held.state() == Attachment.State.LIVE)
+                        .isPresent()) {
+            return true;
+        }
+        List<String> gateways = order.get().gateways();
+        return !observations.isGatewayUp(gateways.get(0))
+                && gateways.stream().anyMatch(observations::isGatewayUp);
+    }
+
+    /** Returns once no placement group admits the host; a repetition no sooner. */
+    public void withdraw(NamedVolume named, String host) {
+        try {
+            HostOrder.checkHost(host);
+        } catch (IllegalArgumentException e) {
+            throw new MirachException(ErrorCode.INVALID_ARGUMENT, e.getMessage(), e);
+        }
+        ClusterImage image = leader.readyImage();
+        VolumeId volume = named.in(image).id();
+        long version =
+                image.accessTo(volume).orderOf(host).isPresent()
+                        ? leader.change(new HostCommand.Withdraw(volume, host)).mapVersion()
+                        : image.version();
+        ClusterImage fenced =
+                leader.settled(
+                        now -> now.version() >= version && isFenced(now.accessTo(volume), host),
+                        AccessAdmin.FENCE_TIMEOUT.toMillis());
+        if (fenced.version() < version || !isFenced(fenced.accessTo(volume), host)) {
+            throw AccessAdmin.late(
+                    "not all placement groups have fenced the host", AccessAdmin.FENCE_TIMEOUT);
+        }
+    }
+
+    private static boolean isFenced(VolumeAccess access, String host) {
+        return access.attachments().stream().noneMatch(a -> a.isFor(host) && !a.held());
+    }
+}

@@ -1,0 +1,65 @@
+package io.mirach.server.metadata;
+
+import io.mirach.model.Attachment;
+import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
+import io.mirach.model.Epoch;
+import io.mirach.model.VolumeId;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/** Changes of host orders, and of the attachments that gateways hold for hosts. */
+public sealed interface HostCommand extends MetaCommand {
+    @Override
+    default int level() {
+        return ClusterLevel.HOST_ORDERS;
+    }
+
+    /**
+     * Gives a host an order, or its order other gateways and addresses.
+     *
+     * @param random what a new subsystem's name is made of
+     * @param force revoke whoever is in the way, first of all
+     * @param expired as in {@link AccessCommand.Attach}
+     */
+    record Order(
+            VolumeId volume,
+            String host,
+            Attachment.Mode mode,
+            List<String> gateways,
+            List<String> addresses,
+            UUID random,
+            boolean force,
+            List<Epoch> expired)
+            implements HostCommand {
+        @Override
+        public MetaTransition apply(MetaState state, ClusterImage image) {
+            return HostChanges.order(state, image, this);
+        }
+    }
+
+    /** Ends a host's order and its attachment; no change if it has none. */
+    record Withdraw(VolumeId volume, String host) implements HostCommand {
+        @Override
+        public MetaTransition apply(MetaState state, ClusterImage image) {
+            return HostChanges.withdraw(state, image, this);
+        }
+    }
+
+    /** Reply: the epoch. See {@link io.mirach.protocol.cluster.TakeOver}. */
+    record TakeOver(
+            VolumeId volume,
+            UUID subsystem,
+            Optional<Epoch> replaces,
+            String gateway,
+            String host,
+            String ownerProofSha256,
+            long grantedAtMs)
+            implements HostCommand {
+        @Override
+        public MetaTransition apply(MetaState state, ClusterImage image) {
+            return HostChanges.takeOver(state, image, this);
+        }
+    }
+}
