@@ -1,36 +1,44 @@
 #!/bin/sh
 # Packs a small guest that puts an ext4 file system on its first virtio disk, or reads one back, or writes to the bare disk
-# and checks it until it is told to stop.
-#   make-initramfs.sh KERNEL-VERSION OUT.cpio.gz
-# Needs Debian's busybox-static, e2fsprogs, cpio and the modules of that kernel (linux-image-cloud-amd64).
-# The guest's step is given on the kernel's command line: mirach.step=write, read or churn.
+# and checks it until it is told to stop. With "nvme" it is also an NVMe/TCP host that runs the commands that it is sent.
+#   make-initramfs.sh KERNEL-VERSION OUT.cpio [nvme]
+# Needs Debian's busybox-static, e2fsprogs, cpio, xz-utils and the modules of that kernel (linux-image-cloud-amd64 or
+# linux-image-6.12-cloud-amd64); for "nvme" also nvme-cli, fio and xfsprogs.
+# The guest's step is given on the kernel's command line: mirach.step=write, read, churn or obey.
 set -eu
-[ $# = 2 ] || { sed -n '2,6s/^# \{0,1\}//p' "$0" >&2; exit 2; }
+case "$# ${3:-}" in
+  "2 ") modules='virtio_pci virtio_blk' programs=mkfs.ext4 ;;
+  "3 nvme") modules='virtio_pci virtio_net nvme-tcp xfs' programs='mkfs.ext4 e2fsck mkfs.xfs xfs_repair nvme fio' ;;
+  *) sed -n '2,7s/^# \{0,1\}//p' "$0" >&2; exit 2 ;;
+esac
 version=$1
 case $2 in /*) out=$2 ;; *) out=$PWD/$2 ;; esac
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(mktemp -d)
 trap 'rm -rf "$root"' EXIT
+PATH=$PATH:/usr/sbin:/sbin
 
-mkdir -p "$root/bin" "$root/proc" "$root/sys" "$root/dev" "$root/mnt" "$root/modules"
+mkdir -p "$root/bin" "$root/proc" "$root/sys" "$root/dev" "$root/mnt" "$root/tmp" "$root/modules"
 cp "$(command -v busybox)" "$root/bin/busybox"
 cp "$here/init" "$root/init"
 chmod 755 "$root/init"
 
-# Modules in the order in which they must be loaded, as modprobe resolves it.
-for wanted in virtio_pci virtio_blk; do
-  modprobe --set-version "$version" --show-depends "$wanted" | awk '$1 == "insmod" { print $2 }'
+# Modules in the order in which they must be loaded, as modprobe resolves it. The emulated CPU has no CRC instruction.
+: >"$root/modules/order"
+for wanted in $modules; do
+  modprobe --set-version "$version" --show-depends "$wanted" | awk '$1 == "insmod" && !/crc32c-intel/ { print $2 }'
 done | awk '!seen[$0]++' | while read -r module; do
-  cp "$module" "$root/modules/"
-  basename "$module" >>"$root/modules/order"
+  name=$(basename "$module" .xz)
+  xz -dcf "$module" >"$root/modules/$name"
+  echo "$name" >>"$root/modules/order"
 done
 
-# mkfs.ext4 with the libraries that it links.
-mkfs=$(PATH=$PATH:/usr/sbin:/sbin command -v mkfs.ext4)
-{ echo "$mkfs"; ldd "$mkfs" | grep -o '/[^ ]*'; } | while read -r file; do
-  mkdir -p "$root$(dirname "$file")"
-  cp -L "$file" "$root$file"
+# Programs with the libraries that they link.
+for program in $programs; do
+  path=$(command -v "$program") || { echo "error: $program is not installed" >&2; exit 1; }
+  cp -L "$path" "$root/bin/$program"
+  ldd "$path" | grep -o '/[^ ]*' | xargs cp -L --parents -t "$root"
 done
-cp -L "$mkfs" "$root/bin/mkfs.ext4"
 
-(cd "$root" && find . | cpio --quiet -o -H newc | gzip -1) >"$out"
+# Not compressed: an emulated guest would take seconds to unpack it.
+(cd "$root" && find . | cpio --quiet -o -H newc) >"$out"

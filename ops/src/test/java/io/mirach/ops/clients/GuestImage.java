@@ -12,7 +12,7 @@ record GuestImage(String kernelVersion, Path initramfs) {
     /** Skips the test if what a guest is made of is not installed. */
     static GuestImage pack(Path folder) {
         String kernel = RealClient.requireGuestKernel();
-        Path initramfs = folder.resolve("guest.cpio.gz");
+        Path initramfs = folder.resolve("guest.cpio");
         Path script = DevCluster.projectDir().resolve("ops/guest/make-initramfs.sh");
         Command.of(script.toString(), kernel, initramfs.toString()).run(LIMIT);
         return new GuestImage(kernel, initramfs);
