@@ -22,6 +22,7 @@ import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.AttachRequest;
 import io.mirach.protocol.cluster.DetachRequest;
 import io.mirach.protocol.cluster.GetMap;
+import io.mirach.protocol.cluster.TakeOver;
 import io.mirach.server.metadata.AllOf;
 import io.mirach.server.metadata.CheckedOrder;
 import io.mirach.server.metadata.DirectMetaLog;
@@ -40,6 +41,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -123,6 +125,18 @@ class NativeRightsTest {
         assertThat(noted)
                 .containsExactly(
                         "DETACH " + new Epoch(1) + " of " + VM, "ATTACH vm", "ATTACH other");
+    }
+
+    @Test
+    void aGatewayTakesOverOnlyInItsOwnName() {
+        assertThat(ask(GATEWAY, Opcode.TAKE_OVER, takeOverAs("other")))
+                .isEqualTo(ErrorCode.FORBIDDEN);
+        assertThat(log.logged).isEmpty();
+    }
+
+    private static TakeOver takeOverAs(String gateway) {
+        return new TakeOver(
+                VM, new UUID(1, 2), Optional.empty(), gateway, "host", "secret", Optional.empty());
     }
 
     private static AttachRequest attachAs(String holder) {

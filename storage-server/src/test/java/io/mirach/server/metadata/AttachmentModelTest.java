@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mirach.model.Attachment;
 import io.mirach.model.Epoch;
 import io.mirach.model.Export;
+import io.mirach.model.HostOrder;
 import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
@@ -18,15 +19,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.UUID;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Random attaches, detaches, evictions, orders and migrations of one volume at four gateways, while
- * admissions reach three placement groups late, in any order, and more than once. Whatever happens:
- * who was told that it is attached is alone but for those it may stand beside, and one whose end
- * was confirmed is admitted nowhere, ever again.
+ * Random attaches, detaches, evictions, orders, migrations and takeovers of one volume at four
+ * gateways, while admissions reach three placement groups late, in any order, and more than once.
+ * Whatever happens: who was told that it is attached is alone but for those it may stand beside,
+ * and one whose end was confirmed is admitted nowhere, ever again.
  */
 class AttachmentModelTest {
     private static final VolumeId VOLUME = new VolumeId(1);
@@ -41,6 +44,8 @@ class AttachmentModelTest {
     private final List<Order> underWay = new ArrayList<>();
     private final Map<Long, Set<Integer>> installed = new HashMap<>();
     private final Set<Epoch> lost = new HashSet<>();
+    private final Set<UUID> withdrawn = new HashSet<>();
+    private final List<VolumeAccess> history = new ArrayList<>();
     private Random random;
     private MetaState state;
 
@@ -56,7 +61,7 @@ class AttachmentModelTest {
                 new ArrayList<>(
                         List.of(form(), create("vm1"), new VolumeCommand.VolumeOpened(VOLUME)));
         for (int gateway = 0; gateway < 4; gateway++) {
-            start.add(new NodeCommand.AddGateway(MetaFixtures.gateway("gw" + gateway)));
+            start.add(new NodeCommand.AddGateway(MetaFixtures.nvmeGateway("gw" + gateway)));
         }
         state = MetaFixtures.after(start.toArray(MetaCommand[]::new));
         for (int group = 0; group < GROUPS; group++) {
@@ -67,7 +72,8 @@ class AttachmentModelTest {
             if (random.nextInt(3) > 0) {
                 reachGroups();
             } else {
-                log(command());
+                history.add(access());
+                log(seed % 2 == 0 || random.nextBoolean() ? command() : hostCommand());
             }
             granted += (int) access().held().filter(a -> a.state() == LIVE).count();
         }
@@ -136,6 +142,29 @@ class AttachmentModelTest {
         }
     }
 
+    private MetaCommand hostCommand() {
+        String host = "nqn.host" + random.nextInt(2);
+        // A gateway's map may be old, and its request late.
+        VolumeAccess known = random.nextBoolean() ? access() : anyOf(history);
+        return switch (random.nextInt(6)) {
+            case 0, 1 ->
+                    MetaFixtures.orderHost(
+                            VOLUME,
+                            host,
+                            mode(),
+                            random.nextBoolean(),
+                            Stream.of(gateway(), gateway()).distinct().toArray(String[]::new));
+            case 2 -> new HostCommand.Withdraw(VOLUME, host);
+            default ->
+                    MetaFixtures.takeOver(
+                            known,
+                            host,
+                            known.orderOf(host)
+                                    .map(order -> anyOf(order.gateways()))
+                                    .orElseGet(this::gateway));
+        };
+    }
+
     /** As a meta leader would: gives orders, hears of some, logs what all groups have. */
     private void reachGroups() {
         VolumeAccess access = access();
@@ -185,6 +214,12 @@ class AttachmentModelTest {
         Set<Epoch> held = held(after);
         held(before).stream().filter(e -> !held.contains(e)).forEach(lost::add);
         assertThat(held).as("no way back after " + command).noneMatch(lost::contains);
+        List<UUID> subsystems = after.hosts().stream().map(HostOrder::subsystem).toList();
+        before.hosts().stream()
+                .map(HostOrder::subsystem)
+                .filter(name -> !subsystems.contains(name))
+                .forEach(withdrawn::add);
+        assertThat(subsystems).noneMatch(withdrawn::contains);
         if (!held.equals(held(before))) {
             assertThat(after.admissionVersion()).isGreaterThan(before.admissionVersion());
             assertThat(after.admitted()).isFalse();
@@ -198,7 +233,8 @@ class AttachmentModelTest {
         for (Attachment one : held) {
             for (Attachment other : held) {
                 if (one != other) {
-                    assertThat(one.gateway()).isNotEqualTo(other.gateway());
+                    assertThat(one.nqn().orElse(one.gateway()))
+                            .isNotEqualTo(other.nqn().orElse(other.gateway()));
                     boolean both =
                             one.mode() == Attachment.Mode.READ_WRITE
                                     && other.mode() == Attachment.Mode.READ_WRITE
@@ -209,6 +245,23 @@ class AttachmentModelTest {
                 }
             }
         }
+        for (HostOrder order : access.hosts()) {
+            assertThat(order.paths().stream().map(HostOrder.Path::even)).doesNotHaveDuplicates();
+            assertThat(held)
+                    .allMatch(a -> a.isFor(order.host()) || a.mode().goesWith(order.mode()));
+            assertThat(access.exports()).allMatch(export -> export.mode().goesWith(order.mode()));
+        }
+        assertThat(held)
+                .as("what is held for a host has its order")
+                .allMatch(
+                        a ->
+                                a.nqn().isEmpty()
+                                        || access.hostsAt(a.gateway())
+                                                .anyMatch(
+                                                        order ->
+                                                                a.isFor(order.host())
+                                                                        && a.mode()
+                                                                                == order.mode()));
         Set<Epoch> known =
                 access.attachments().stream().map(Attachment::epoch).collect(Collectors.toSet());
         for (Admission group : groups) {

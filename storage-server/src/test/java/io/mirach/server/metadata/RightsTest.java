@@ -12,6 +12,7 @@ import static io.mirach.server.metadata.Tenancy.redeem;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
+import io.mirach.model.Attachment;
 import io.mirach.model.Project;
 import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
@@ -94,6 +95,44 @@ class RightsTest {
         asRoot(move(VM, "blue"));
 
         assertThat(access()).isEqualTo(before);
+    }
+
+    private void mapping(Caller orderer, String... projects) {
+        Caller gateway = join("key", grant(Role.GATEWAY, "hv", projects));
+        asRoot(new NodeCommand.AddGateway(MetaFixtures.nvmeGateway("hv")));
+        cluster.order(orderer, orderHost()).orThrow();
+        cluster.order(gateway, MetaFixtures.takeOver(access(), "nqn.host", "hv")).orThrow();
+        cluster.settle();
+    }
+
+    private static MetaCommand orderHost() {
+        return MetaFixtures.orderHost(VM, "nqn.host", Attachment.Mode.READ_WRITE, false, "hv");
+    }
+
+    @Test
+    void aTenantsHostOrderEndsWithAMove() {
+        mapping(join("token", grant(Role.PROJECT_USER, "rita", "red")), "*");
+
+        asRoot(move(VM, "blue"));
+
+        assertThat(access().unused()).isTrue();
+    }
+
+    @Test
+    void aHostOrderEndsWithTheKeyOfItsGateway() {
+        mapping(ROOT);
+
+        asRoot(new TrustCommand.Revoke("gateway", "hv"));
+
+        assertThat(access().unused()).isTrue();
+    }
+
+    @Test
+    void aTenantOrdersHostsOnlyAtItsOwnGateways() {
+        mapping(ROOT, "blue");
+        Caller rita = join("token", grant(Role.PROJECT_USER, "rita", "red"));
+
+        assertThat(cluster.order(rita, orderHost()).code()).isEqualTo(ErrorCode.NO_SUCH_GATEWAY);
     }
 
     @Test

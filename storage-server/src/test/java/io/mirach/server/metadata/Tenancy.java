@@ -44,7 +44,7 @@ final class Tenancy {
                         MetaCommandCodec.encode(CheckedOrder.by(caller, "order", command, 1))));
     }
 
-    private MetaReply log(MetaCommand command) {
+    MetaReply log(MetaCommand command) {
         MetaTransition done = MetaTransition.apply(state, command);
         MetaRecords.Changes changes = MetaRecords.between(state, done.next());
         store.putAll(changes.puts());

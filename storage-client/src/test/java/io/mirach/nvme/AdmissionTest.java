@@ -1,0 +1,118 @@
+package io.mirach.nvme;
+
+import static io.mirach.model.Attachment.Mode.READ_WRITE;
+import static io.mirach.nvme.OneSubsystem.HOST;
+import static io.mirach.nvme.RawHost.DO_NOT_RETRY;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Who may connect. */
+class AdmissionTest {
+    private static int statusOfConnect(OneSubsystem target, String subsystem, String host) {
+        RawHost admin = target.open(false).initialize();
+        admin.sendConnect(0, 0xffff, subsystem, host, 0);
+        int status = admin.answer().status();
+        admin.awaitEnd();
+        return status;
+    }
+
+    @Test
+    void onlyTheLeadersWordThatAnOrderIsGoneIsFinal() {
+        try (OneSubsystem target = new OneSubsystem()) {
+            String nqn = target.subsystem.order().subsystemNqn();
+            assertThat(statusOfConnect(target, nqn, "nqn.other")).isEqualTo(0x184);
+            assertThat(statusOfConnect(target, "nqn.gone", HOST)).isEqualTo(0x182 | DO_NOT_RETRY);
+
+            target.hearsLeader = false;
+            RawHost inDoubt = target.open(false).initialize();
+            inDoubt.sendConnect(0, 0xffff, "nqn.gone", HOST, 0);
+            inDoubt.awaitEnd();
+        }
+    }
+
+    @Test
+    void plainTextIsForTheAddressesOfTheOrderAndNoLonger() {
+        try (OneSubsystem target =
+                new OneSubsystem(
+                        READ_WRITE, "nvme+plain://127.0.0.1:0", Duration.ofMinutes(1), 9)) {
+            assertThat(target.connecting(0, 0xffff, false).answer().status()).isEqualTo(0x184);
+
+            target.subsystem.follow(
+                    OneSubsystem.order(READ_WRITE, "127.0.0.1"), OneSubsystem.SIZE_BYTES);
+            OneSubsystem.Host host = target.connect(false);
+
+            target.subsystem.follow(
+                    OneSubsystem.order(READ_WRITE, "192.0.2.1"), OneSubsystem.SIZE_BYTES);
+            host.io().awaitEnd();
+            host.admin().awaitEnd();
+        }
+    }
+
+    @Test
+    void aQueueJoinsOnlyThePresentControllerAndOnlyOnce() {
+        try (OneSubsystem target = new OneSubsystem()) {
+            int old = target.connect(false).controller();
+            int present = target.connect(false).controller();
+
+            assertThat(new int[] {old % 2, present % 2}).as("the second gateway's").containsOnly(0);
+            assertThat(target.connecting(2, old, false).answer().status()).isEqualTo(0x182);
+            assertThat(target.connecting(1, present, false).answer().status()).isEqualTo(0x182);
+            assertThat(target.connecting(5, present, false).answer().status()).isEqualTo(0x182);
+            assertThat(target.connecting(4, present, false).answer().status()).isZero();
+        }
+    }
+
+    @Test
+    void connectionsThatSayNothingGiveWayToAHost() {
+        try (OneSubsystem target =
+                new OneSubsystem(READ_WRITE, "nvme://127.0.0.1:0", Duration.ofMinutes(1), 2)) {
+            RawHost idle = target.open(false).initialize();
+            target.open(false).initialize();
+
+            OneSubsystem.Host host = target.connect(false);
+
+            idle.awaitEnd();
+            target.open(false).awaitEnd();
+            host.syncIo();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "tcp,  0100007F:C350 0100007F:1144 01,    0, true",
+        "tcp,  0100007F:C350 0100007F:1144 01,  990, true",
+        "tcp,  0100007F:C350 0100007F:1144 01, 1000, false",
+        // Closed, the gateway's own end, and another address with the same port.
+        "tcp,  0100007F:C350 0100007F:1144 05,    0, false",
+        "tcp,  0100007F:1144 0100007F:C350 01,  990, false",
+        "tcp,  0200007F:C350 0100007F:1144 01,    0, false",
+        "tcp6, 0000000000000000FFFF00000100007F:C350 0000000000000000FFFF00000100007F:1144 01, 0, true"
+    })
+    void onLoopbackOnlyAnEstablishedSocketOfRootOrTheGatewaysUserIsTrusted(
+            String table, String socket, int user, boolean trusted, @TempDir Path proc)
+            throws IOException {
+        Files.writeString(proc.resolve("status"), "Name:\tjava\nUid:\t990\t990\t990\t990\n");
+        Files.writeString(
+                Files.createDirectory(proc.resolve("net")).resolve(table),
+                "  sl  local_address rem_address   st\n   0: %s 00000000:00000000 00:00000000 00000000 %5d  0 1 1\n"
+                        .formatted(socket, user));
+        Peer peer =
+                new Peer(
+                        new InetSocketAddress("127.0.0.1", 50_000),
+                        new InetSocketAddress("127.0.0.1", 4420),
+                        false);
+
+        try (LocalPeers peers = new LocalPeers(proc)) {
+            assertThat(peers.isTrusted(peer).join()).isEqualTo(trusted);
+        }
+    }
+}
