@@ -57,6 +57,7 @@ const ROLES = Object.entries({
   admin: "also manages nodes, projects and users",
   "project-user": "uses the volumes of one project",
   "project-admin": "also deletes them for good",
+  platform: "also sets limits, enrols gateways",
   auditor: "reads the audit log",
 }).map(([role, rights]) => [role, `${role}: ${rights}`]);
 
@@ -74,7 +75,7 @@ const grant = (text, about, command, path, result) =>
         name: "project",
         title: "Project",
         choices: await projectChoices(),
-        when: ({ role }) => role.startsWith("project-"),
+        when: ({ role }) => role.startsWith("project-") || role === "platform",
       },
     ],
     plan({ name, role, project, life }) {

@@ -35,13 +35,14 @@ final class UserCommands {
                 names = "--role",
                 required = true,
                 paramLabel = "ROLE",
-                description = "viewer, operator, admin, auditor, project-user or project-admin.")
+                description =
+                        "viewer, operator, admin, auditor, project-user, project-admin or platform.")
         String role;
 
         @Option(
                 names = "--project",
                 paramLabel = "PROJECT",
-                description = "Of a project-user or project-admin.")
+                description = "Of a project-user, project-admin or platform.")
         Optional<String> project = Optional.empty();
 
         @Option(

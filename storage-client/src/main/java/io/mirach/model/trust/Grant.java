@@ -1,5 +1,6 @@
 package io.mirach.model.trust;
 
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.VolumeName;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -60,6 +61,11 @@ public record Grant(
     /** Whether it is of that node, gateway or user; see {@link Role#kind}. */
     public boolean isOf(String kind, String holder) {
         return role.kind().equals(kind) && name.equals(holder);
+    }
+
+    /** The lowest level of a cluster that can have it. */
+    public int level() {
+        return role == Role.PLATFORM ? ClusterLevel.PLATFORMS : ClusterLevel.TRUST;
     }
 
     public boolean hasExpired(long nowMs) {

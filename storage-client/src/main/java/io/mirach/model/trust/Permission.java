@@ -7,6 +7,7 @@ import static io.mirach.model.trust.Role.GATEWAY;
 import static io.mirach.model.trust.Role.LOCAL;
 import static io.mirach.model.trust.Role.NODE;
 import static io.mirach.model.trust.Role.OPERATOR;
+import static io.mirach.model.trust.Role.PLATFORM;
 import static io.mirach.model.trust.Role.PROJECT_ADMIN;
 import static io.mirach.model.trust.Role.PROJECT_USER;
 import static io.mirach.model.trust.Role.VIEWER;
@@ -26,6 +27,7 @@ public enum Permission {
             ADMIN,
             PROJECT_USER,
             PROJECT_ADMIN,
+            PLATFORM,
             AUDITOR,
             NODE,
             GATEWAY,
@@ -33,25 +35,43 @@ public enum Permission {
             ANYONE),
     OBSERVE("look at the whole cluster", VIEWER, OPERATOR, ADMIN, NODE, LOCAL, ANYONE),
     SEE_VOLUMES(
-            "look at volumes", VIEWER, OPERATOR, ADMIN, PROJECT_USER, PROJECT_ADMIN, LOCAL, ANYONE),
-    CHANGE_VOLUMES("change volumes", OPERATOR, ADMIN, PROJECT_USER, PROJECT_ADMIN, LOCAL, ANYONE),
-    PURGE("delete volumes past the trash", ADMIN, PROJECT_ADMIN, LOCAL, ANYONE),
+            "look at volumes",
+            VIEWER,
+            OPERATOR,
+            ADMIN,
+            PROJECT_USER,
+            PROJECT_ADMIN,
+            PLATFORM,
+            LOCAL,
+            ANYONE),
+    CHANGE_VOLUMES(
+            "change volumes",
+            OPERATOR,
+            ADMIN,
+            PROJECT_USER,
+            PROJECT_ADMIN,
+            PLATFORM,
+            LOCAL,
+            ANYONE),
+    PURGE("delete volumes past the trash", ADMIN, PROJECT_ADMIN, PLATFORM, LOCAL, ANYONE),
     USE_BLOCKS(
             "read or write volumes",
             OPERATOR,
             ADMIN,
             PROJECT_USER,
             PROJECT_ADMIN,
+            PLATFORM,
             NODE,
             GATEWAY,
             ANYONE),
+    LIMIT("set I/O limits", OPERATOR, ADMIN, PLATFORM, LOCAL, ANYONE),
     MAINTAIN("maintain the cluster", OPERATOR, ADMIN, LOCAL, ANYONE),
     ADMINISTER("administer the cluster", ADMIN, LOCAL, ANYONE),
     SEE_ACCESS("see who has access", ADMIN, AUDITOR, LOCAL),
     GRANT("give or take access", ADMIN, LOCAL),
-    LOG_OUT("log out", VIEWER, OPERATOR, ADMIN, PROJECT_USER, PROJECT_ADMIN, AUDITOR),
+    LOG_OUT("log out", VIEWER, OPERATOR, ADMIN, PROJECT_USER, PROJECT_ADMIN, PLATFORM, AUDITOR),
     CLOSE("close the cluster: that takes an administrator's login, to show that it works", ADMIN),
-    SEE_AUDIT("read the audit log", AUDITOR, PROJECT_ADMIN, LOCAL),
+    SEE_AUDIT("read the audit log", AUDITOR, PROJECT_ADMIN, PLATFORM, LOCAL),
     VERIFY_AUDIT("verify the audit log", AUDITOR, LOCAL),
     AT_THE_NODE("do this: it takes root on a node, through the admin socket", LOCAL),
     OFFER("announce a gateway", GATEWAY, ANYONE),
@@ -66,6 +86,7 @@ public enum Permission {
             ADMIN,
             PROJECT_USER,
             PROJECT_ADMIN,
+            PLATFORM,
             AUDITOR);
 
     private final String deed;

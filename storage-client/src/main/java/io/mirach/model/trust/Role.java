@@ -10,6 +10,8 @@ public enum Role {
     ADMIN,
     PROJECT_USER,
     PROJECT_ADMIN,
+    /** The driver of a cloud or cluster manager, in one project. */
+    PLATFORM,
     AUDITOR,
     NODE,
     GATEWAY,
@@ -25,7 +27,7 @@ public enum Role {
     /** Whether it is proven by a token. */
     public boolean isUser() {
         return switch (this) {
-            case VIEWER, OPERATOR, ADMIN, PROJECT_USER, PROJECT_ADMIN, AUDITOR -> true;
+            case VIEWER, OPERATOR, ADMIN, PROJECT_USER, PROJECT_ADMIN, PLATFORM, AUDITOR -> true;
             case NODE, GATEWAY, CLIENT, LOCAL, ANYONE, STRANGER -> false;
         };
     }
@@ -37,7 +39,7 @@ public enum Role {
 
     /** Whether it is confined to one project. */
     public boolean isTenant() {
-        return this == PROJECT_USER || this == PROJECT_ADMIN;
+        return this == PROJECT_USER || this == PROJECT_ADMIN || this == PLATFORM;
     }
 
     /** As people write it, such as {@code project-admin}. */

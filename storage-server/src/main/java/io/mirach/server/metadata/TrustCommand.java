@@ -75,6 +75,11 @@ public sealed interface TrustCommand extends MetaCommand {
 
     record Invite(String secretDigest, Invitation invitation) implements TrustCommand {
         @Override
+        public int level() {
+            return invitation.grant().level();
+        }
+
+        @Override
         public Security change(Security before) {
             return before.invite(secretDigest, invitation);
         }
@@ -103,6 +108,11 @@ public sealed interface TrustCommand extends MetaCommand {
     }
 
     record AddToken(String digest, Grant grant, long nowMs) implements TrustCommand {
+        @Override
+        public int level() {
+            return grant.level();
+        }
+
         @Override
         public Security change(Security before) {
             return before.grant(digest, grant, false, nowMs);
