@@ -3,19 +3,20 @@ import { usePoll } from "../api/poll.js";
 import { ownProject } from "../api/session.js";
 import { action, actionButton, actionColumn, actionMenu } from "../forms/actions.js";
 import { order, post, remove } from "../forms/orders.js";
-import { queryOf } from "../state/place.js";
+import { queryOf, volumeHref } from "../state/place.js";
 import { mirach } from "../text/shell.js";
 import { count, plural } from "../text/units.js";
 import { someOf, wordsOf } from "../text/words.js";
-import { code, p, span, strong } from "../ui/elements.js";
-import { empty } from "../ui/layout.js";
+import { a, code, div, p, span, strong } from "../ui/elements.js";
+import { card, empty, note } from "../ui/layout.js";
 import { badge } from "../ui/marks.js";
 import { loaded } from "../ui/problems.js";
 import { snippet } from "../ui/snippet.js";
-import { listing } from "../ui/table.js";
+import { grid, listing, PAGE_ROWS } from "../ui/table.js";
+import { connection, pathState } from "../volumes/paths.js";
 
 /** @import { Polled } from "../api/poll.js" */
-/** @import { Gateway } from "../api/views.js" */
+/** @import { Gateway, HostOrder, HostPath } from "../api/views.js" */
 /** @import { PageProps } from "../frame/pages.js" */
 /** @import { Column } from "../ui/table.js" */
 
@@ -23,6 +24,9 @@ import { listing } from "../ui/table.js";
 export function GatewaysPage({ top }) {
   /** @type {Polled<Gateway[]>} */
   const gateways = usePoll(v1`/gateways`, 10_000);
+  const servesHosts = gateways.view?.some(({ nvmeUris }) => nvmeUris?.length);
+  /** @type {Polled<HostOrder[]>} */
+  const orders = usePoll(servesHosts ? v1`/hosts` + queryOf({ limit: PAGE_ROWS + 1 }) : "", 10_000);
   const first = ownProject()
     ? "Ask an administrator to add one for your project."
     : "Start one beside each hypervisor; docs/nodes.md says how.";
@@ -30,8 +34,8 @@ export function GatewaysPage({ top }) {
     top(actionButton(addGateway, "primary")),
     loaded(gateways, (all) =>
       all.length
-        ? listing(all, COLUMNS)
-        : empty("node", "No gateways yet", `A gateway offers volumes over NBD. ${first}`),
+        ? div({ class: "stack" }, div(listing(all, COLUMNS)), !!servesHosts && loaded(orders, pathsCard))
+        : empty("node", "No gateways yet", `A gateway offers volumes over NBD and NVMe/TCP. ${first}`),
     ),
   ];
 }
@@ -45,13 +49,40 @@ const COLUMNS = [
       state === "UP" ? badge("OK", "Up") : badge(volumes.length ? "ERROR" : "IDLE", "Down"),
   },
   { title: "Host", look: "medium", cell: ({ host }) => host },
-  { title: "Listens at", look: "wide", cell: ({ nbdUris }) => nbdUris.map((uri) => p({ class: "quiet" }, code(uri))) },
+  {
+    title: "Listens at",
+    look: "wide",
+    cell: ({ nbdUris, nvmeUris = [] }) => [...nbdUris, ...nvmeUris].map((uri) => p({ class: "quiet" }, code(uri))),
+  },
   {
     title: "Volumes",
     look: "figure",
     cell: ({ volumes }) => span({ title: someOf(volumes, 20) }, count(volumes.length)),
   },
   actionColumn((gateway) => actionMenu(gateway.name, [removeGateway(gateway)])),
+];
+
+/** @param {HostOrder[]} orders */
+function pathsCard(orders) {
+  const rows = orders.slice(0, PAGE_ROWS).flatMap((each) => each.paths.map((path) => ({ ...each, ...path })));
+  return (
+    rows.length > 0 &&
+    card(
+      "Paths of hosts",
+      null,
+      grid(rows, ({ volume, host, gateway }) => `${volume} ${host} ${gateway}`, PATH_COLUMNS),
+      orders.length > PAGE_ROWS && note("There are more. A volume's page shows its own, and “mirach gateway ls” all."),
+    )
+  );
+}
+
+/** @type {Column<HostOrder & HostPath>[]} */
+const PATH_COLUMNS = [
+  { title: "Volume", cell: ({ volume }) => a({ href: volumeHref(volume) }, volume) },
+  { title: "Gateway", cell: ({ gateway }) => gateway },
+  { title: "Path", cell: pathState },
+  { title: "Connection", look: "medium", cell: connection },
+  { title: "Host", look: "wide", cell: ({ host }) => code(host) },
 ];
 
 const addGateway = action("Add gateway", "GRANT", () => ({
@@ -82,12 +113,12 @@ const addGateway = action("Add gateway", "GRANT", () => ({
 }));
 
 /** @param {Gateway} gateway */
-const removeGateway = ({ name, volumes }) =>
+const removeGateway = ({ name, volumes, nvmeUris }) =>
   action("Remove", "ADMINISTER", () => ({
     title: `Remove gateway ${name}`,
     verb: "Remove",
     about: "The cluster forgets it, and revokes its key.",
-    fields: [{ name: "force", title: "Also if it is up or holds volumes", kind: "box" }],
+    fields: [{ name: "force", title: "Also if it is up, holds volumes or is a host's path", kind: "box" }],
     plan: ({ force }) => ({
       orders: [
         order(
@@ -97,7 +128,9 @@ const removeGateway = ({ name, volumes }) =>
       ],
       loss: !!force && {
         name,
-        text: `It holds ${plural(volumes.length, "volume")}. Its guests get I/O errors, and what they have not written yet will be lost.`,
+        text:
+          `It holds ${plural(volumes.length, "volume")}. Its guests get I/O errors, and what they have not written yet will be lost.` +
+          (nvmeUris?.length ? " A host with a second path goes on there; others lose their disk." : ""),
       },
       done: `Removed gateway ${name}`,
     }),

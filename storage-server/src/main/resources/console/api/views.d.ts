@@ -80,6 +80,7 @@ export type FoundVolume = AnyVolume & {
   health: Health;
   gateways: string[];
   orderedAt: string[];
+  hosts?: string[];
   load: Load | null;
 };
 export type FoundVolumes = { total: number; matching: number; allocatedAgeMs: number | null; volumes: FoundVolume[] };
@@ -91,6 +92,7 @@ export type Volume = AnyVolume & {
   resizingToBytes: number | null;
   attachments: Attachment[];
   exports: NbdExport[];
+  hosts?: HostOrder[];
   limits: Limits;
   labels: Labels;
   schedule: Schedule | null;
@@ -99,13 +101,22 @@ export type Volume = AnyVolume & {
 export type Labels = { project: string; tags: Tags };
 export type Limits = Record<Rate, number> & { burstMs: number };
 export type Schedule = { rules: { everyMs: number; keepMs: number }[] };
-export type NbdExport = { gateway: string; mode: "READ_WRITE" | "READ_ONLY" | "SHARED"; nbdUris: string[] };
+export type Mode = "READ_WRITE" | "READ_ONLY" | "SHARED";
+export type NbdExport = { gateway: string; mode: Mode; nbdUris: string[] };
 export type Attachment = NbdExport & {
   host: string;
   state: string;
   ageMs: number;
   expiresInMs: number;
   migration: { from: string; to: string; leftMs: number } | null;
+  nqn?: string;
+};
+export type HostOrder = { volume: string; host: string; mode: Mode; namespace: string; paths: HostPath[] };
+export type HostPath = {
+  gateway: string;
+  nvmeUris: string[];
+  state: "OPTIMIZED" | "NON_OPTIMIZED" | "INACCESSIBLE" | null;
+  connected: boolean;
 };
 
 export type Tree = {
@@ -181,7 +192,14 @@ export type Project = {
   use: { bytes: number; volumes: number; snapshots: number };
   trashBytes: number | null;
 };
-export type Gateway = { name: string; host: string; nbdUris: string[]; state: "UP" | "DOWN"; volumes: string[] };
+export type Gateway = {
+  name: string;
+  host: string;
+  nbdUris: string[];
+  nvmeUris?: string[];
+  state: "UP" | "DOWN";
+  volumes: string[];
+};
 export type Access = {
   id: string;
   kind: "KEY" | "TOKEN" | "CODE";

@@ -43,15 +43,15 @@ export function otherTags({ tags }) {
 export const volumeName = ({ name, tags }) =>
   div({ class: "named" }, a({ href: volumeHref(name) }, name), platformName(tags));
 
-/** @param {{state: string, health?: Health, gateways: string[]}} volume */
-export function volumeState({ state, health, gateways }) {
+/** @param {{state: string, health?: Health, gateways: string[], hosts?: unknown[]}} volume */
+export function volumeState({ state, health, gateways, hosts }) {
   if (health && health !== "OK") {
     return badge(health, health === "WARN" ? "Degraded" : "Failing");
   }
   if (state !== "AVAILABLE") {
     return badge("IDLE", worded(state));
   }
-  return gateways.length ? badge("OK", "Attached") : badge("IDLE", "Detached");
+  return gateways.length || hosts?.length ? badge("OK", "Attached") : badge("IDLE", "Detached");
 }
 
 /** @param {Load | null} load */

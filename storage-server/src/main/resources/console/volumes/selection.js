@@ -5,7 +5,7 @@ import { count } from "../text/units.js";
 import { button, div, input, label, section, strong } from "../ui/elements.js";
 import { unseen } from "../ui/layout.js";
 import { announceFailure } from "../ui/notice.js";
-import { attach, detach } from "./actions/attaching.js";
+import { attach, detach, detachHosts } from "./actions/attaching.js";
 import { deleteVolumes } from "./actions/removal.js";
 import { editLabels, editLimits, editSchedule } from "./actions/settings.js";
 import { takeSnapshots } from "./actions/snapshots.js";
@@ -63,6 +63,7 @@ export function selectionBar({ volumes, replace }, matching, pathOf) {
   const held = volumes.flatMap((volume) =>
     volume.gateways.map((gateway) => ({ volume, gateway, ordered: volume.orderedAt.includes(gateway) })),
   );
+  const mapped = volumes.flatMap((volume) => (volume.hosts ?? []).map((host) => ({ volume, host })));
   /** @type {(offered: Action) => Action} */
   const clearing = (offered) => ({
     ...offered,
@@ -89,9 +90,13 @@ export function selectionBar({ volumes, replace }, matching, pathOf) {
         ),
         actionMenu(
           "the selected volumes",
-          [attach(volumes), held.length > 0 && detach(held), editLimits(volumes), editSchedule(volumes)].map(
-            (each) => each && clearing(each),
-          ),
+          [
+            attach(volumes),
+            held.length > 0 && detach(held),
+            mapped.length > 0 && detachHosts(mapped),
+            editLimits(volumes),
+            editSchedule(volumes),
+          ].map((each) => each && clearing(each)),
         ),
       ),
     )

@@ -14,6 +14,7 @@ import java.util.stream.Stream;
  * @param reasons why the health is not OK, the worst first; empty if it is
  * @param upgrade empty if the meta leader runs a release of level 0
  * @param security empty if it runs one below level 3
+ * @param hosts the orders to offer volumes over NVMe/TCP, by volume
  */
 public record StatusView(
         Health health,
@@ -28,7 +29,8 @@ public record StatusView(
         List<GatewayView> gateways,
         List<AttachmentView> attachments,
         Optional<UpgradeView> upgrade,
-        Optional<SecurityView> security) {
+        Optional<SecurityView> security,
+        List<HostOrderView> hosts) {
     /** Worst of all reasons. */
     public enum Health {
         OK,
@@ -49,6 +51,39 @@ public record StatusView(
         Objects.requireNonNull(volumes, "volumes");
         gateways = List.copyOf(gateways);
         attachments = List.copyOf(attachments);
+        hosts = hosts == null ? List.of() : List.copyOf(hosts);
+    }
+
+    /** Without host orders. */
+    public StatusView(
+            Health health,
+            List<Reason> reasons,
+            Optional<UUID> clusterId,
+            Optional<String> metaLeader,
+            long mapVersion,
+            Capacity capacity,
+            List<NodeSummary> nodes,
+            PgCounts pgs,
+            VolumeCounts volumes,
+            List<GatewayView> gateways,
+            List<AttachmentView> attachments,
+            Optional<UpgradeView> upgrade,
+            Optional<SecurityView> security) {
+        this(
+                health,
+                reasons,
+                clusterId,
+                metaLeader,
+                mapVersion,
+                capacity,
+                nodes,
+                pgs,
+                volumes,
+                gateways,
+                attachments,
+                upgrade,
+                security,
+                List.of());
     }
 
     /** As a release of level 0 tells it. */
@@ -94,7 +129,8 @@ public record StatusView(
                 gateways,
                 attachments,
                 Optional.of(known),
-                security);
+                security,
+                hosts);
     }
 
     public StatusView with(SecurityView known) {
@@ -111,7 +147,8 @@ public record StatusView(
                 gateways,
                 attachments,
                 upgrade,
-                Optional.of(known));
+                Optional.of(known),
+                hosts);
     }
 
     /**
@@ -189,6 +226,7 @@ public record StatusView(
                 gateways,
                 attachments,
                 upgrade,
-                security);
+                security,
+                hosts);
     }
 }

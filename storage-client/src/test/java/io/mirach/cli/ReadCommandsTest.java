@@ -333,6 +333,7 @@ class ReadCommandsTest extends CliOnFakeServer {
 
     @Test
     void nodeGatewayAndAttachmentLists() {
+        server.on("GET /v1/hosts", List.of());
         server.on("GET /v1/nodes", List.of(NODE_1, NODE_2))
                 .on("GET /v1/gateways", List.of(GATEWAY))
                 .on("GET /v1/attachments", List.of(DEMO));
@@ -360,6 +361,7 @@ class ReadCommandsTest extends CliOnFakeServer {
 
     @Test
     void attachmentsThatExpiredEndOrMigrateAreTold() {
+        server.on("GET /v1/hosts", List.of());
         AttachmentView.MigrationView migration =
                 new AttachmentView.MigrationView("gw", "gw2", 42_000);
         server.on(

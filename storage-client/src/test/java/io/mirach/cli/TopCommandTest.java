@@ -5,13 +5,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.mirach.admin.DeadEndpoint;
 import io.mirach.admin.FakeAdminServer;
+import io.mirach.admin.HostOrderView;
 import io.mirach.admin.NodeSummary;
+import io.mirach.model.Attachment;
 import io.mirach.model.NodeDuty;
+import io.mirach.model.PathState;
 import io.mirach.protocol.Json;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class TopCommandTest extends CliOnFakeServer {
@@ -55,6 +61,25 @@ class TopCommandTest extends CliOnFakeServer {
                 + String.join("", requests);
     }
 
+    private static HostOrderView order(String volume) {
+        var path =
+                new HostOrderView.PathView(
+                        "gw", "h", List.of(), true, Optional.of(PathState.OPTIMIZED), true);
+        return new HostOrderView(
+                volume,
+                "nqn." + volume,
+                Attachment.Mode.READ_WRITE,
+                "nqn.s",
+                new UUID(0, 0),
+                List.of(),
+                List.of(path));
+    }
+
+    @BeforeEach
+    void twoVolumesAreMapped() {
+        server.on("GET /v1/hosts", List.of(order("large"), order("many")));
+    }
+
     @Test
     void volumesAreSummedOverNodesAndTheBusiestIsFirst() throws IOException {
         try (FakeAdminServer second = new FakeAdminServer()) {
@@ -93,7 +118,9 @@ class TopCommandTest extends CliOnFakeServer {
                 200,
                 page(requests("many", "read", 50, 4096), requests("large", "read", 5, 9 << 20)));
         CliRun top = run("top", "--once", "--sort", "mib", "--count", "1");
-        assertThat(top.out()).contains("large ", "2 busy volumes").doesNotContain("many");
+        assertThat(top.out())
+                .contains("large ", "2 busy volumes", "optimized  yes        nqn.large")
+                .doesNotContain("many");
     }
 
     @Test

@@ -3,6 +3,7 @@ import { action } from "../../forms/actions.js";
 import { order, remove } from "../../forms/orders.js";
 import { queryOf } from "../../state/place.js";
 import { mirach } from "../../text/shell.js";
+import { plural } from "../../text/units.js";
 import { someOf, wordsOf } from "../../text/words.js";
 import { called, change, naming, ordersFor } from "./targets.js";
 
@@ -87,6 +88,32 @@ export function detach(held) {
         text: "The gateway is fenced. Running guests get I/O errors, and what they have not written yet will be lost.",
       },
       done: `Detached ${called(volumes)}`,
+    }),
+  }));
+}
+
+/** @param {{volume: AnyVolume, host: string}[]} mapped */
+export function detachHosts(mapped) {
+  const volumes = [...new Set(mapped.map(({ volume }) => volume))];
+  const hosts = [...new Set(mapped.map(({ host }) => host))];
+  return action(hosts.length === 1 ? "Detach host" : "Detach hosts", "CHANGE_VOLUMES", () => ({
+    title: `Take ${called(volumes)} from ${plural(hosts.length, "host")}`,
+    verb: "Detach",
+    about: naming(volumes, `This does not ask ${someOf(hosts, 2)}. On a host that runs, prefer “mirach unmap”.`),
+    fields: [],
+    plan: () => ({
+      orders: mapped.map(({ volume, host }) => ({
+        subject: volume.name,
+        ...order(
+          mirach("detach", [volume.name], { host }),
+          remove(v1`/volumes/${volume.name}/hosts/${host}`, volume.id),
+        ),
+      })),
+      loss: {
+        name: called(volumes),
+        text: "The host is fenced on all its paths. What it has not written yet will be lost.",
+      },
+      done: `Took ${called(volumes)} from ${plural(hosts.length, "host")}`,
     }),
   }));
 }

@@ -59,7 +59,7 @@ export const resize = (volume) =>
     about: `It has ${size(volume.sizeBytes)}. It can grow while it is used. To shrink, it must be detached.`,
     fields: [
       { name: "size", title: "Size", initial: writeSize(volume.sizeBytes) },
-      volume.attachments.length > 0 && {
+      volume.attachments.some(({ nqn }) => !nqn) && {
         name: "reconnect",
         title: "Reconnect NBD clients",
         kind: "box",

@@ -55,7 +55,7 @@ function Shown({ volume }) {
     heading(
       [name, " ", platformName(labels.tags)],
       [
-        volumeState({ state, health: condition?.health, gateways: gatewaysOf(volume) }),
+        volumeState({ state, health: condition?.health, gateways: gatewaysOf(volume), hosts: volume.hosts }),
         span(dotted(size(volume.sizeBytes), `project ${labels.project}`)),
       ],
       [takeSnapshots([volume]), clone(volume), resize(volume)].map((each) => actionButton(each)),

@@ -85,7 +85,8 @@ final class TemporaryVolume {
     }
 
     private static boolean isServed(VolumeView volume) {
-        return volume.attachments().stream().anyMatch(a -> a.state() == Attachment.State.LIVE);
+        return volume.attachments().stream()
+                .anyMatch(a -> a.nqn().isEmpty() && a.state() == Attachment.State.LIVE);
     }
 
     /**

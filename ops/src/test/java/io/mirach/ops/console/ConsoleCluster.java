@@ -4,9 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.HostClient;
+import io.mirach.admin.HostOrderRequest;
 import io.mirach.cli.CliClock;
 import io.mirach.cli.CliContext;
+import io.mirach.cli.ClusterChoice;
 import io.mirach.cli.MirachCli;
+import io.mirach.model.Attachment;
 import io.mirach.ops.clients.Command;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
@@ -22,6 +26,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.IntStream;
 
 /** Three nodes and a gateway as processes, and their administrator's terminal. */
@@ -30,7 +35,7 @@ final class ConsoleCluster implements AutoCloseable {
 
     private final Path folder;
     private final boolean closed;
-    private final int basePort = LoopbackPorts.findFree(9);
+    private final int basePort = LoopbackPorts.findFree(10);
     private final Map<String, Command.Running> processes = new HashMap<>();
     private final Map<String, String> environment = new HashMap<>();
 
@@ -55,7 +60,11 @@ final class ConsoleCluster implements AutoCloseable {
         configure(
                 "hv",
                 "endpoints: [" + String.join(", ", address(1), address(2), address(3)) + "]",
-                "listen: [unix://" + folder.resolve("nbd.sock") + "]",
+                "listen: [unix://"
+                        + folder.resolve("nbd.sock")
+                        + ", nvme://127.0.0.1:"
+                        + (basePort + 9)
+                        + "]",
                 "auto-attach: " + !closed,
                 "state-dir: " + folder.resolve("state-hv"));
         IntStream.rangeClosed(1, 3).forEach(this::awaitAnswer);
@@ -137,6 +146,16 @@ final class ConsoleCluster implements AutoCloseable {
         return "nbd+unix:///" + volume + "?socket=" + folder.resolve("nbd.sock");
     }
 
+    /** As a platform's driver does. No kernel connects. */
+    void orderForHost(String volume, String host) {
+        new HostClient(new ClusterChoice(context(""), Optional.empty()).client())
+                .order(
+                        volume,
+                        new HostOrderRequest(
+                                host, List.of(), Attachment.Mode.READ_WRITE, List.of(), false),
+                        Duration.ofSeconds(30));
+    }
+
     Path authority() {
         return folder.resolve("ca.pem");
     }
@@ -173,20 +192,22 @@ final class ConsoleCluster implements AutoCloseable {
                         .toArray(String[]::new);
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
-        CliContext context =
-                new CliContext(
-                        environment,
-                        folder,
-                        false,
-                        CliClock.system(),
-                        new ByteArrayInputStream(answer.getBytes(StandardCharsets.UTF_8)));
         int exitCode =
-                MirachCli.commandLine(context, MirachCli.installed())
+                MirachCli.commandLine(context(answer), MirachCli.installed())
                         .setOut(new PrintWriter(out))
                         .setErr(new PrintWriter(err))
                         .execute(words);
         assertThat(exitCode).as("%s%n%s%s", line, out, err).isZero();
         return out.toString().strip();
+    }
+
+    private CliContext context(String input) {
+        return new CliContext(
+                environment,
+                folder,
+                false,
+                CliClock.system(),
+                new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)));
     }
 
     /** Each of the calls must succeed. */

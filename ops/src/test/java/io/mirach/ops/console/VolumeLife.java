@@ -24,6 +24,7 @@ final class VolumeLife {
     void live() {
         createAndResize();
         attachAndDetach();
+        detachAHost();
         snapshotRollBackAndClone();
         deleteAndRestore();
     }
@@ -46,6 +47,17 @@ final class VolumeLife {
         tab.shows("nbd+unix:///" + volume);
         assertThat(cluster.mirach("gateway ls -o json")).contains(volume);
         person.press("Detach").send("Detach");
+        tab.shows("Nobody uses this volume");
+    }
+
+    private void detachAHost() {
+        String host = "nqn.2026-01.com.example:host7";
+        cluster.orderForHost(volume, host);
+        cluster.awaitOutput("attachment ls", " optimized");
+        tab.lookAgain();
+        tab.shows(host);
+        tab.shows("Optimized");
+        person.press("Detach host").confirm("is fenced", volume).send("Detach");
         tab.shows("Nobody uses this volume");
     }
 

@@ -18,9 +18,10 @@ public record FoundVolumes(
         int total, int matching, OptionalLong allocatedAgeMs, List<Row> volumes) {
     /**
      * @param allocatedBytes stored, before replication; empty while it is counted
-     * @param gateways that hold it, or have the order to offer it
+     * @param gateways that hold it, or have the order to offer it; not those that do so for hosts
      * @param orderedAt those of the gateways that have the order
      * @param load of the last 10 s; empty if it was not measured
+     * @param hosts the NQNs of the hosts that it is mapped for
      */
     public record Row(
             long id,
@@ -35,5 +36,42 @@ public record FoundVolumes(
             List<String> gateways,
             List<String> orderedAt,
             long createdAtMs,
-            Optional<LoadView> load) {}
+            Optional<LoadView> load,
+            List<String> hosts) {
+        public Row {
+            hosts = hosts == null ? List.of() : List.copyOf(hosts);
+        }
+
+        /** Without host orders. */
+        public Row(
+                long id,
+                String name,
+                String project,
+                Map<String, String> tags,
+                long sizeBytes,
+                Optional<Long> allocatedBytes,
+                Volume.State state,
+                StatusView.Health health,
+                int snapshots,
+                List<String> gateways,
+                List<String> orderedAt,
+                long createdAtMs,
+                Optional<LoadView> load) {
+            this(
+                    id,
+                    name,
+                    project,
+                    tags,
+                    sizeBytes,
+                    allocatedBytes,
+                    state,
+                    health,
+                    snapshots,
+                    gateways,
+                    orderedAt,
+                    createdAtMs,
+                    load,
+                    List.of());
+        }
+    }
 }

@@ -1,40 +1,49 @@
 package io.mirach.cli.cluster;
 
+import com.fasterxml.jackson.annotation.JsonValue;
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.GatewayView;
+import io.mirach.admin.HostOrderView;
 import io.mirach.admin.Routes;
+import io.mirach.cli.HostPaths;
 import io.mirach.cli.ReadCommand;
 import io.mirach.cli.Table;
 import io.mirach.cli.Wording;
 import java.io.PrintWriter;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 
 /** {@code mirach gateway}. */
 @Command(
         name = "gateway",
-        description = "Gateways: the processes that offer volumes over NBD.",
+        description = "Gateways: the processes that offer volumes over NBD and NVMe/TCP.",
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {GatewayCommands.Ls.class, GatewayRemoveCommand.class})
 public final class GatewayCommands {
     @Command(
             name = "ls",
-            description = "List the gateways.",
+            description = "List the gateways, and the paths of hosts through them.",
             footer = {"", "Example:", "  mirach gateway ls"})
-    static final class Ls extends ReadCommand<List<GatewayView>> {
+    static final class Ls extends ReadCommand<Ls.Shown> {
+        /** JSON has the gateways alone. */
+        record Shown(@JsonValue List<GatewayView> gateways, List<HostOrderView> hosts) {}
+
         @Override
         protected AdminCall request() {
             return AdminCall.get(Routes.GATEWAYS);
         }
 
         @Override
-        protected List<GatewayView> fetch(AdminClient client) {
-            return client.gateways();
+        protected Shown fetch(AdminClient client) {
+            return new Shown(client.gateways(), HostPaths.fetch(client));
         }
 
         @Override
-        protected void print(List<GatewayView> gateways, PrintWriter out) {
+        protected void print(Shown shown, PrintWriter out) {
+            List<GatewayView> gateways = shown.gateways();
             Table table = new Table("NAME", "STATE", ">SEEN", "HOST", "LISTENS AT", "VOLUMES");
             for (GatewayView g : gateways) {
                 table.row(
@@ -42,7 +51,7 @@ public final class GatewayCommands {
                         g.state(),
                         Wording.age(g.lastSeenMs()),
                         g.host(),
-                        String.join(" ", g.nbdUris()),
+                        uris(g),
                         String.join(" ", g.volumes()));
             }
             table.print(out, "");
@@ -58,6 +67,12 @@ public final class GatewayCommands {
                                                         + ": "
                                                         + e.reason()));
             }
+            HostPaths.printBelow(shown.hosts(), out);
         }
+    }
+
+    static String uris(GatewayView gateway) {
+        return Stream.concat(gateway.nbdUris().stream(), gateway.nvmeUris().stream())
+                .collect(Collectors.joining(" "));
     }
 }

@@ -4,6 +4,7 @@ import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.ExportView;
 import io.mirach.admin.GatewayView;
+import io.mirach.admin.HostOrderView;
 import io.mirach.admin.Routes;
 import io.mirach.admin.VolumeView;
 import io.mirach.cli.ChangeCommand;
@@ -20,7 +21,7 @@ import picocli.CommandLine.Parameters;
         name = "rm",
         description = {
             "Forget a gateway that is gone for good, and withdraw its orders to offer volumes.",
-            "Refused while it is up or holds volumes. --force takes them from it: it is fenced, and"
+            "Refused while it is up, holds volumes or is a host's path. --force takes them from it: it is fenced, and"
                     + " nothing that it sends afterwards is read or written. One that still runs, or"
                     + " comes back, registers again as a new one; in a closed cluster its key ends."
         },
@@ -37,22 +38,31 @@ final class GatewayRemoveCommand extends ChangeCommand {
     @Option(names = "--force", description = "Also if it is up or holds volumes.")
     boolean force;
 
-    /** What the cluster knows of the gateway, and what it has to offer. */
-    private record Known(GatewayView gateway, List<String> ordered) {
+    /** What the cluster knows of the gateway, and what it has to offer by NBD and to hosts. */
+    private record Known(GatewayView gateway, List<String> ordered, List<HostOrderView> hosts) {
         boolean isUp() {
             return gateway.state() == GatewayView.State.UP;
         }
 
         String loses() {
-            String taken =
-                    gateway.volumes().isEmpty()
-                            ? ""
-                            : "; taken from it: " + String.join(", ", gateway.volumes());
             List<String> withdrawn =
                     ordered.stream().filter(v -> !gateway.volumes().contains(v)).toList();
-            return withdrawn.isEmpty()
-                    ? taken
-                    : taken + "; no longer to be offered by it: " + String.join(", ", withdrawn);
+            return listed("taken from it", gateway.volumes())
+                    + listed("no longer to be offered by it", withdrawn)
+                    + listed("hosts lose one of two paths to", mappedBy(2))
+                    + listed("hosts lose their only path to", mappedBy(1));
+        }
+
+        private List<String> mappedBy(int paths) {
+            return hosts.stream()
+                    .filter(order -> order.paths().size() == paths)
+                    .map(HostOrderView::volume)
+                    .distinct()
+                    .toList();
+        }
+
+        private static String listed(String what, List<String> volumes) {
+            return volumes.isEmpty() ? "" : "; " + what + ": " + String.join(", ", volumes);
         }
     }
 
@@ -71,8 +81,9 @@ final class GatewayRemoveCommand extends ChangeCommand {
                                         new MirachException(
                                                 ErrorCode.NO_SUCH_GATEWAY,
                                                 "no gateway is named '" + name + "'"));
+        List<VolumeView> volumes = client.volumes();
         List<String> ordered =
-                client.volumes().stream()
+                volumes.stream()
                         .filter(
                                 v ->
                                         v.exports().stream()
@@ -80,12 +91,33 @@ final class GatewayRemoveCommand extends ChangeCommand {
                                                 .anyMatch(name::equals))
                         .map(VolumeView::name)
                         .toList();
-        return new Known(gateway, ordered);
+        List<HostOrderView> hosts =
+                volumes.stream()
+                        .flatMap(v -> v.hosts().stream())
+                        .filter(
+                                order ->
+                                        order.paths().stream()
+                                                .anyMatch(path -> path.gateway().equals(name)))
+                        .toList();
+        return new Known(gateway, ordered, hosts);
     }
 
     @Override
     protected String check(AdminClient client) {
         Known known = look(client);
+        if (!force && !known.hosts().isEmpty()) {
+            HostOrderView order = known.hosts().get(0);
+            throw new MirachException(
+                            ErrorCode.VOLUME_IN_USE,
+                            "gateway '"
+                                    + name
+                                    + "' serves "
+                                    + order.volume()
+                                    + " to host "
+                                    + order.host())
+                    .withRemedy(
+                            "unmap it there; or add --force, which takes this path from the host");
+        }
         if (!force && !known.gateway().volumes().isEmpty()) {
             throw new MirachException(
                             ErrorCode.VOLUME_IN_USE,

@@ -9,6 +9,7 @@ import io.mirach.admin.Routes;
 import io.mirach.admin.StatusView;
 import io.mirach.cli.ByteSize;
 import io.mirach.cli.ExitCode;
+import io.mirach.cli.HostPaths;
 import io.mirach.cli.ReadCommand;
 import io.mirach.cli.Table;
 import io.mirach.cli.Wording;
@@ -69,9 +70,16 @@ public final class StatusCommand extends ReadCommand<StatusView> {
         printServices(status, out);
         out.println();
         printStorage(status, out);
-        if (!status.attachments().isEmpty()) {
+        List<AttachmentView> own =
+                status.attachments().stream().filter(a -> a.nqn().isEmpty()).toList();
+        if (!own.isEmpty()) {
             out.println();
-            printAttachments(status.attachments(), out);
+            printAttachments(own, out);
+        }
+        if (!status.hosts().isEmpty()) {
+            out.println();
+            out.println("hosts");
+            HostPaths.table(status.hosts()).print(out, "  ");
         }
         nextCommand(status)
                 .ifPresent(
@@ -128,9 +136,9 @@ public final class StatusCommand extends ReadCommand<StatusView> {
                         g ->
                                 g.name()
                                         + (g.state() == GatewayView.State.UP ? " up" : " DOWN")
-                                        + (g.nbdUris().isEmpty()
+                                        + (GatewayCommands.uris(g).isEmpty()
                                                 ? ""
-                                                : " at " + String.join(" ", g.nbdUris())))
+                                                : " at " + GatewayCommands.uris(g)))
                 .map(Printable::line)
                 .collect(Collectors.joining("\n               "));
     }

@@ -1,7 +1,11 @@
 package io.mirach.cli.load;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import io.mirach.admin.AdminClient;
+import io.mirach.admin.HostOrderView;
 import io.mirach.cli.CliContext;
 import io.mirach.cli.ExitCode;
+import io.mirach.cli.HostPaths;
 import io.mirach.cli.LineWriter;
 import io.mirach.cli.Table;
 import io.mirach.load.VolumeLoad;
@@ -13,8 +17,10 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -63,13 +69,15 @@ public final class TopCommand implements Callable<Integer> {
      *
      * @param busyVolumes how many volumes had requests; not all of them need be shown
      * @param missing nodes whose part is not counted in
+     * @param hosts the orders of the volumes that are shown
      */
     record Top(
             double iops,
             double bytesPerSecond,
             int busyVolumes,
             List<VolumeLoad> volumes,
-            List<NodeLoads.Missing> missing) {}
+            List<NodeLoads.Missing> missing,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<HostOrderView> hosts) {}
 
     @Spec CommandSpec spec;
 
@@ -108,14 +116,15 @@ public final class TopCommand implements Callable<Integer> {
         }
         CliContext context = options.context();
         PrintWriter out = spec.commandLine().getOut();
-        NodeLoads nodes = options.nodes();
+        AdminClient client = options.client();
+        NodeLoads nodes = NodeLoads.ofNodes(client, context.clock());
         nodes.look();
         do {
             context.clock().pause(time);
             StringWriter screen = new StringWriter();
             PrintWriter page = new LineWriter(new PrintWriter(screen));
             try {
-                show(top(nodes.look()), page);
+                show(top(nodes.look(), client), page);
             } catch (MirachException e) {
                 if (once) {
                     throw e;
@@ -133,14 +142,18 @@ public final class TopCommand implements Callable<Integer> {
         return ExitCode.OK.number();
     }
 
-    private Top top(NodeLoads.Look look) {
+    private Top top(NodeLoads.Look look, AdminClient client) {
         List<VolumeLoad> all = VolumeLoad.of(look.nodes());
+        List<VolumeLoad> shown = all.stream().sorted(sort.order()).limit(count).toList();
+        Set<String> names = shown.stream().map(VolumeLoad::volume).collect(Collectors.toSet());
+        List<HostOrderView> hosts = shown.isEmpty() ? List.of() : HostPaths.fetch(client);
         return new Top(
                 all.stream().mapToDouble(VolumeLoad::iops).sum(),
                 all.stream().mapToDouble(VolumeLoad::bytesPerSecond).sum(),
                 all.size(),
-                all.stream().sorted(sort.order()).limit(count).toList(),
-                look.missing());
+                shown,
+                look.missing(),
+                hosts.stream().filter(order -> names.contains(order.volume())).toList());
     }
 
     private void show(Top top, PrintWriter out) {
@@ -170,6 +183,7 @@ public final class TopCommand implements Callable<Integer> {
                             + " IOPS, "
                             + number(top.bytesPerSecond() / MIB)
                             + " MiB/s");
+            HostPaths.printBelow(top.hosts(), out);
         }
         for (NodeLoads.Missing node : top.missing()) {
             out.println(

@@ -6,6 +6,7 @@ import io.mirach.admin.AttachmentView;
 import io.mirach.admin.ExportRequest;
 import io.mirach.admin.ExportView;
 import io.mirach.admin.GatewayView;
+import io.mirach.admin.HostOrderView;
 import io.mirach.admin.Routes;
 import io.mirach.admin.VolumeView;
 import io.mirach.cli.ChangeCommand;
@@ -21,6 +22,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -173,8 +175,14 @@ public final class AttachCommand extends ChangeCommand {
     protected String check(AdminClient client) {
         VolumeView volume = client.volume(VolumeCommands.checkedName(name));
         GatewayView chosen = chosenGateway(client.gateways());
+        List<HostOrderView> hosts =
+                volume.hosts().stream().filter(order -> !order.mode().goesWith(mode())).toList();
+        if (!force) {
+            MappedHosts.requireNone(hosts);
+        }
         List<String> inTheWay =
                 volume.attachments().stream()
+                        .filter(a -> a.nqn().isEmpty())
                         .filter(a -> a.state() != Attachment.State.RELEASING)
                         .filter(
                                 a ->
@@ -195,7 +203,14 @@ public final class AttachCommand extends ChangeCommand {
                         ? ""
                         : (migrate ? ", beside gateway " : ", taking it from gateway ")
                                 + String.join(", ", inTheWay);
-        return "attach volume " + name + " at gateway " + chosen.name() + also;
+        return "attach volume "
+                + name
+                + " at gateway "
+                + chosen.name()
+                + also
+                + hosts.stream()
+                        .map(order -> ", fencing host " + order.host())
+                        .collect(Collectors.joining());
     }
 
     private GatewayView chosenGateway(List<GatewayView> gateways) {
@@ -279,7 +294,17 @@ public final class AttachCommand extends ChangeCommand {
         return volume.attachments().stream()
                 .filter(a -> !a.mode().goesWith(export.mode()) && a.migration().isEmpty())
                 .findFirst()
-                .map(a -> "waiting for gateway " + a.gateway() + " to give it back")
+                .map(
+                        a ->
+                                a.nqn()
+                                        .map(
+                                                host ->
+                                                        "waiting for every placement group to fence host "
+                                                                + host)
+                                        .orElse(
+                                                "waiting for gateway "
+                                                        + a.gateway()
+                                                        + " to give it back"))
                 .orElse("waiting for gateway " + export.gateway() + " to attach " + name);
     }
 }

@@ -1,9 +1,12 @@
 package io.mirach.cli.volume;
 
+import com.fasterxml.jackson.annotation.JsonValue;
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.AttachmentView;
+import io.mirach.admin.HostOrderView;
 import io.mirach.admin.Routes;
+import io.mirach.cli.HostPaths;
 import io.mirach.cli.ReadCommand;
 import io.mirach.cli.Table;
 import io.mirach.cli.Wording;
@@ -25,22 +28,28 @@ public final class AttachmentCommands {
                 "List the attachments.",
                 "EXPIRES: how long until another gateway may have the volume without --force, unless"
                         + " the holder renews, which a gateway does while it lives and reaches the"
-                        + " cluster."
+                        + " cluster.",
+                "Below are the paths of the hosts that have volumes mapped."
             },
             footer = {"", "Examples:", "  mirach attachment ls", "  mirach attachment ls -o yaml"})
-    static final class Ls extends ReadCommand<List<AttachmentView>> {
+    static final class Ls extends ReadCommand<Ls.Shown> {
+        /** JSON has the attachments alone. */
+        record Shown(@JsonValue List<AttachmentView> attachments, List<HostOrderView> hosts) {}
+
         @Override
         protected AdminCall request() {
             return AdminCall.get(Routes.ATTACHMENTS);
         }
 
         @Override
-        protected List<AttachmentView> fetch(AdminClient client) {
-            return client.attachments();
+        protected Shown fetch(AdminClient client) {
+            return new Shown(client.attachments(), HostPaths.fetch(client));
         }
 
         @Override
-        protected void print(List<AttachmentView> attachments, PrintWriter out) {
+        protected void print(Shown shown, PrintWriter out) {
+            List<AttachmentView> attachments = shown.attachments();
+            boolean forHosts = attachments.stream().anyMatch(a -> a.nqn().isPresent());
             Table table =
                     new Table(
                             "VOLUME",
@@ -51,7 +60,7 @@ public final class AttachmentCommands {
                             ">EPOCH",
                             ">AGE",
                             ">EXPIRES",
-                            "NBD URI");
+                            forHosts ? "NBD URI OR HOST NQN" : "NBD URI");
             for (AttachmentView a : attachments) {
                 table.row(
                         a.volume(),
@@ -62,7 +71,7 @@ public final class AttachmentCommands {
                         a.epoch(),
                         Wording.age(a.ageMs()),
                         expiry(a),
-                        String.join(" ", a.nbdUris()));
+                        a.nqn().orElse(String.join(" ", a.nbdUris())));
             }
             table.print(out, "");
             attachments.stream()
@@ -79,6 +88,7 @@ public final class AttachmentCommands {
                     .flatMap(a -> a.migration().map(m -> wording(a, m)).stream())
                     .distinct()
                     .forEach(out::println);
+            HostPaths.printBelow(shown.hosts(), out);
         }
 
         private static String wording(AttachmentView a, AttachmentView.MigrationView migration) {
@@ -96,6 +106,10 @@ public final class AttachmentCommands {
             if (a.state() == Attachment.State.RELEASING) {
                 return "-";
             }
+            if (a.nqn().isPresent()) {
+                // The host's order keeps others away, renewed or not.
+                return "never";
+            }
             return a.expiresInMs() <= 0 ? "expired" : "in " + Wording.age(a.expiresInMs());
         }
     }
@@ -106,7 +120,8 @@ public final class AttachmentCommands {
             description = {
                 "Take a volume from one gateway, alive or not; others keep it.",
                 "That gateway is fenced, and nothing that it sends afterwards is read or written. The"
-                        + " same as 'mirach detach VOLUME --gateway NAME --force'."
+                        + " same as 'mirach detach VOLUME --gateway NAME --force'.",
+                "Hosts that have it mapped keep it; fence one with 'mirach detach VOLUME --host NQN'."
             },
             footer = {"", "Example:", "  mirach attachment evict cluster-disk --gateway host7"})
     static final class Evict extends EndAttachmentCommand {

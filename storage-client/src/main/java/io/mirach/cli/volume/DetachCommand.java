@@ -1,7 +1,19 @@
 package io.mirach.cli.volume;
 
+import io.mirach.admin.AdminCall;
+import io.mirach.admin.AdminClient;
+import io.mirach.admin.HostClient;
+import io.mirach.admin.Routes;
+import io.mirach.admin.VolumeView;
+import io.mirach.model.HostOrder;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import java.io.PrintWriter;
+import java.util.List;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 
 /** {@code mirach detach}. */
 @Command(
@@ -10,21 +22,103 @@ import picocli.CommandLine.Option;
             "Detach a volume from a gateway, and wait until it is free there.",
             "--force takes it from a gateway that does not give it back: that one is fenced, and"
                     + " nothing that it sends afterwards is read or written.",
-            "Ends a live migration: the other gateway keeps the volume."
+            "Ends a live migration: the other gateway keeps the volume.",
+            "A host that has the volume mapped loses it only by --host. That waits for no consent:"
+                    + " if the host runs, prefer 'mirach unmap VOLUME' there."
         },
         footer = {
             "",
             "Examples:",
             "  mirach detach vm1",
             "  mirach detach vm1 --force",
-            "  mirach detach cluster-disk --gateway host7"
+            "  mirach detach cluster-disk --gateway host7",
+            "  mirach detach vm1 --host nqn.2026-01.com.example:host7"
         })
 public final class DetachCommand extends EndAttachmentCommand {
     @Option(names = "--force", description = "Do not wait for the gateway's consent.")
     boolean force;
 
+    @Option(
+            names = "--host",
+            paramLabel = "NQN",
+            description =
+                    "Withdraw this host's order, and fence it; see 'mirach attachment ls'. Succeeds"
+                            + " also if it has none. May be given several times.")
+    List<String> hosts = List.of();
+
     @Override
     protected boolean forced() {
         return force;
+    }
+
+    @Override
+    protected List<AdminCall> requests() {
+        List<AdminCall> ofGateway = super.requests();
+        if (hosts.isEmpty()) {
+            return ofGateway;
+        }
+        if (gateway.isPresent()) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "--host and --gateway exclude each other: a host loses all its paths");
+        }
+        try {
+            return hosts.stream()
+                    .distinct()
+                    .map(
+                            host ->
+                                    AdminCall.delete(
+                                            Routes.path(Routes.VOLUME_HOST, name)
+                                                    .replace("{host}", HostOrder.checkHost(host))))
+                    .toList();
+        } catch (IllegalArgumentException e) {
+            throw new MirachException(ErrorCode.INVALID_ARGUMENT, "--host: " + e.getMessage(), e)
+                    .withRemedy("mirach volume show " + name);
+        }
+    }
+
+    @Override
+    protected String check(AdminClient client) {
+        if (hosts.isEmpty()) {
+            return super.check(client);
+        }
+        VolumeView volume = client.volume(name);
+        return hosts.stream()
+                .distinct()
+                .map(
+                        host ->
+                                isMapped(volume, host)
+                                        ? "take volume "
+                                                + name
+                                                + " from host "
+                                                + host
+                                                + ", which is fenced"
+                                        : "find that volume "
+                                                + name
+                                                + " is not mapped for host "
+                                                + host)
+                .collect(Collectors.joining(", and "));
+    }
+
+    @Override
+    protected void change(AdminClient client, PrintWriter out) throws InterruptedException {
+        if (hosts.isEmpty()) {
+            super.change(client, out);
+            return;
+        }
+        VolumeView volume = client.volume(name);
+        for (String host : hosts.stream().distinct().toList()) {
+            // Also without an order: an earlier withdrawal may not have fenced it yet.
+            new HostClient(client).withdraw(name, host);
+            out.println(
+                    isMapped(volume, host)
+                            ? "volume " + name + " is taken from host " + host + ", which is fenced"
+                            : "volume " + name + " is not mapped for host " + host);
+            out.flush();
+        }
+    }
+
+    private static boolean isMapped(VolumeView volume, String host) {
+        return volume.hosts().stream().anyMatch(order -> order.host().equals(host));
     }
 }

@@ -5,6 +5,7 @@ import io.mirach.admin.AdminClient;
 import io.mirach.admin.AttachmentView;
 import io.mirach.admin.DetachRequest;
 import io.mirach.admin.ExportView;
+import io.mirach.admin.HostOrderView;
 import io.mirach.admin.Routes;
 import io.mirach.admin.VolumeView;
 import io.mirach.cli.ChangeCommand;
@@ -16,10 +17,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Ends a volume's attachment at one gateway. */
+/** Ends a volume's attachment at one gateway. Host orders stay. */
 abstract class EndAttachmentCommand extends ChangeCommand {
     @Parameters(paramLabel = "VOLUME", description = "Its name.")
     String name;
@@ -42,7 +44,7 @@ abstract class EndAttachmentCommand extends ChangeCommand {
     abstract boolean forced();
 
     @Override
-    protected final List<AdminCall> requests() {
+    protected List<AdminCall> requests() {
         VolumeCommands.checkedName(name);
         limit();
         AdminCall endAttachment =
@@ -63,7 +65,17 @@ abstract class EndAttachmentCommand extends ChangeCommand {
 
     /** Where the volume is to leave; fails if there is nothing to detach, or not there. */
     private String holder(VolumeView volume) {
-        List<String> holders = volume.gateways();
+        List<String> holders =
+                Stream.concat(
+                                volume.attachments().stream()
+                                        .filter(a -> a.nqn().isEmpty())
+                                        .map(AttachmentView::gateway),
+                                volume.exports().stream().map(ExportView::gateway))
+                        .distinct()
+                        .toList();
+        if (gateway.map(named -> !holders.contains(named)).orElse(holders.isEmpty())) {
+            refuseForHosts(volume, holders.isEmpty());
+        }
         if (holders.isEmpty()) {
             throw new MirachException(
                     ErrorCode.NOT_ATTACHED, "volume " + name + " is not attached");
@@ -89,18 +101,43 @@ abstract class EndAttachmentCommand extends ChangeCommand {
         return gateway.orElse(holders.get(0));
     }
 
+    /** To take it from one gateway would fence nobody: the host would go on. */
+    private void refuseForHosts(VolumeView volume, boolean atAnyGateway) {
+        List<HostOrderView> meant =
+                volume.hosts().stream()
+                        .filter(
+                                order ->
+                                        atAnyGateway
+                                                || order.paths().stream()
+                                                        .anyMatch(
+                                                                path ->
+                                                                        gateway.equals(
+                                                                                Optional.of(
+                                                                                        path
+                                                                                                .gateway()))))
+                        .toList();
+        if (!meant.isEmpty()) {
+            throw new MirachException(
+                            ErrorCode.CONFLICT,
+                            MappedHosts.finding(meant)
+                                    + "; taking it from a gateway fences no host")
+                    .withRemedy(MappedHosts.remedy(meant.get(0)));
+        }
+    }
+
     @Override
-    protected final String check(AdminClient client) {
+    protected String check(AdminClient client) {
         VolumeView volume = client.volume(VolumeCommands.checkedName(name));
         return "detach volume "
                 + name
                 + " from gateway "
                 + holder(volume)
-                + (forced() ? ", which is fenced if it lives" : "");
+                + (forced() ? ", which is fenced if it lives" : "")
+                + (volume.hosts().isEmpty() ? "" : "; its hosts keep it");
     }
 
     @Override
-    protected final void change(AdminClient client, PrintWriter out) throws InterruptedException {
+    protected void change(AdminClient client, PrintWriter out) throws InterruptedException {
         Duration limit = limit();
         VolumeView volume = client.volume(VolumeCommands.checkedName(name));
         String from = holder(volume);
@@ -136,6 +173,13 @@ abstract class EndAttachmentCommand extends ChangeCommand {
                                     + " --force'");
         }
         out.println("volume " + name + " is detached from gateway " + from);
+        if (!volume.hosts().isEmpty()) {
+            progress()
+                    .tell(
+                            MappedHosts.finding(volume.hosts())
+                                    + "; to end that, "
+                                    + MappedHosts.remedy(volume.hosts().get(0)));
+        }
     }
 
     private void endAttachment(AdminClient client, String from) {

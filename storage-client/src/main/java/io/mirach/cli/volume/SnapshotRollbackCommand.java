@@ -88,6 +88,7 @@ final class SnapshotRollbackCommand extends ChangeCommand {
         SnapshotName snapshot = SnapshotCommands.parsed(name);
         client.snapshot(snapshot);
         VolumeView volume = client.volume(snapshot.volume());
+        MappedHosts.requireNone(volume);
         if (!volume.gateways().isEmpty()) {
             throw new MirachException(
                             ErrorCode.VOLUME_IN_USE,

@@ -2,12 +2,15 @@ package io.mirach.cli.volume;
 
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.AttachmentView;
 import io.mirach.admin.CreateVolumeRequest;
+import io.mirach.admin.HostOrderView;
 import io.mirach.admin.ParentView;
 import io.mirach.admin.Routes;
 import io.mirach.admin.VolumeView;
 import io.mirach.cli.ByteSize;
 import io.mirach.cli.ChangeCommand;
+import io.mirach.cli.HostPaths;
 import io.mirach.cli.ListCommand;
 import io.mirach.cli.Table;
 import io.mirach.cli.Wording;
@@ -210,6 +213,10 @@ public final class VolumeCommands {
             if (labelled) {
                 headings.addAll(List.of("PROJECT", "TAGS"));
             }
+            boolean mapped = volumes.stream().anyMatch(v -> !v.hosts().isEmpty());
+            if (mapped) {
+                headings.add("HOSTS");
+            }
             Table table = new Table(headings.toArray(String[]::new));
             for (VolumeView v : volumes) {
                 List<Object> cells =
@@ -220,14 +227,23 @@ public final class VolumeCommands {
                                         stored(v),
                                         v.state(),
                                         String.join(" ", v.gateways()),
-                                        v.attachments().stream()
-                                                .map(a -> Wording.of(a.mode()))
+                                        Stream.concat(
+                                                        v.attachments().stream()
+                                                                .map(AttachmentView::mode),
+                                                        v.hosts().stream().map(HostOrderView::mode))
+                                                .map(Wording::of)
                                                 .distinct()
                                                 .collect(Collectors.joining(" ")),
                                         v.parent().map(ParentView::toString).orElse("")));
                 if (labelled) {
                     cells.add(v.labels().project());
                     cells.add(LabelOptions.wording(v.labels()));
+                }
+                if (mapped) {
+                    cells.add(
+                            v.hosts().stream()
+                                    .map(HostPaths::inOneLine)
+                                    .collect(Collectors.joining(" ")));
                 }
                 table.row(cells.toArray());
             }
@@ -286,6 +302,7 @@ public final class VolumeCommands {
         protected String check(AdminClient client) {
             for (String name : names) {
                 VolumeView volume = client.volume(checkedName(name));
+                MappedHosts.requireNone(volume);
                 if (!volume.attachments().isEmpty()) {
                     throw new MirachException(
                                     ErrorCode.VOLUME_IN_USE,

@@ -44,6 +44,7 @@ final class VolumeRenameCommand extends ChangeCommand {
     @Override
     protected String check(AdminClient client) {
         VolumeView volume = client.volume(name);
+        MappedHosts.requireNone(volume);
         if (!volume.gateways().isEmpty()) {
             throw new MirachException(
                             ErrorCode.VOLUME_IN_USE,

@@ -21,8 +21,8 @@ import picocli.CommandLine.Parameters;
         name = "resize",
         description = {
             "Make a volume larger, also while it is used, or smaller.",
-            "Who connects from then on sees the new size. NBD has no way to tell clients that are"
-                    + " connected: see docs/hypervisors.md.",
+            "A host that has it mapped sees the new size at once. NBD has no way to tell clients that"
+                    + " are connected: see docs/hypervisors.md.",
             "Only a volume that nobody has attached can be made smaller. What is beyond its new end"
                     + " is lost; snapshots keep their size and all that is in them."
         },
@@ -82,6 +82,7 @@ final class VolumeResizeCommand extends ChangeCommand {
                                 "volume " + name + " has " + ByteSize.format(now.sizeBytes()))
                         .withRemedy("to lose what is beyond the new end, add --shrink");
             }
+            MappedHosts.requireNone(now);
             if (!now.gateways().isEmpty()) {
                 throw new MirachException(
                                 ErrorCode.VOLUME_IN_USE,

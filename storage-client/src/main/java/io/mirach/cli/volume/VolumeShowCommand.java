@@ -6,9 +6,11 @@ import io.mirach.admin.AdminClient;
 import io.mirach.admin.AttachmentView;
 import io.mirach.admin.EncryptionView;
 import io.mirach.admin.ExportView;
+import io.mirach.admin.HostOrderView;
 import io.mirach.admin.Routes;
 import io.mirach.admin.VolumeView;
 import io.mirach.cli.ByteSize;
+import io.mirach.cli.HostPaths;
 import io.mirach.cli.ReadCommand;
 import io.mirach.cli.Wording;
 import io.mirach.protocol.MirachException;
@@ -130,6 +132,7 @@ final class VolumeShowCommand extends ReadCommand<VolumeShowCommand.Shown> {
                             + a.state()
                             + " at gateway "
                             + a.gateway()
+                            + a.nqn().map(host -> " for host " + host).orElse("")
                             + " ("
                             + Wording.of(a.mode())
                             + ", epoch "
@@ -138,6 +141,34 @@ final class VolumeShowCommand extends ReadCommand<VolumeShowCommand.Shown> {
                             + Wording.moment(a.grantedAtMs())
                             + ")");
             a.nbdUris().forEach(uri -> out.println("nbd               " + uri));
+        }
+        v.hosts().forEach(order -> print(order, out));
+    }
+
+    private static void print(HostOrderView order, PrintWriter out) {
+        out.println(
+                "host              "
+                        + order.host()
+                        + " ("
+                        + Wording.of(order.mode())
+                        + (order.addresses().isEmpty()
+                                ? ""
+                                : ", from " + String.join(" ", order.addresses()))
+                        + ")");
+        out.println("  subsystem       " + order.subsystem());
+        out.println("  disk            /dev/disk/by-id/nvme-uuid." + order.namespace());
+        for (HostOrderView.PathView path : order.paths()) {
+            out.println(
+                    "  path            gateway "
+                            + path.gateway()
+                            + (path.nvmeUris().isEmpty()
+                                    ? ""
+                                    : " at " + String.join(" ", path.nvmeUris()))
+                            + ": "
+                            + HostPaths.state(path)
+                            + (path.state().isEmpty()
+                                    ? ""
+                                    : path.connected() ? ", connected" : ", not connected"));
         }
     }
 }

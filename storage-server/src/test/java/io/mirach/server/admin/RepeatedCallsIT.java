@@ -174,6 +174,8 @@ class RepeatedCallsIT {
                         "POST %s/snapshots {'name': 'x'}",
                         "POST %s/export {}",
                         "DELETE %s/export",
+                        "POST %s/hosts {'host': 'nqn.a'}",
+                        "DELETE %s/hosts/nqn.a",
                         "POST %s/detach {'force': true}")
                 .forEach(line -> call(412, line.formatted("volumes/bill"), IfMatch.HEADER, first));
         Stream.of(

@@ -53,7 +53,13 @@ class DescribedApiIT {
         admin = cluster.admin().credentials();
         http = admin.newHttpClient().build();
         gateway = cluster.client("host", cluster.gateway("host", "default"));
-        done(gateway.registerGateway(new Gateway("host", "host", List.of())));
+        done(
+                gateway.registerGateway(
+                        new Gateway(
+                                "host",
+                                "host",
+                                List.of(),
+                                List.of("nvme+plain://192.0.2.1:4420"))));
         description = send(admin, Routes.OPENAPI, "").body();
         described = new DescribedApi(description);
     }
@@ -78,8 +84,17 @@ class DescribedApiIT {
         ClosedCluster.write(done(gateway.attach("held", Attachment.Mode.READ_WRITE)), 0, 1);
         expect(200, admin, Routes.TOKENS, "{\"role\": \"viewer\", \"name\": \"vera\"}");
         expect(200, admin, Routes.CODES, "{\"role\": \"gateway\", \"name\": \"next\"}");
+        cluster.admin().createVolume(new CreateVolumeRequest("mapped", 1 << 20, 0));
+        expect(
+                200,
+                admin,
+                "/v1/volumes/mapped/hosts",
+                "{\"host\": \"nqn.a\", \"addresses\": [\"192.0.2.2\"]}");
+        assertThat(cluster.admin().status().security().orElseThrow().warnings())
+                .anyMatch(warning -> warning.contains("plain text at nvme+plain://192.0.2.1:4420"));
         for (String path :
                 List.of(
+                        Routes.HOSTS,
                         Routes.VOLUMES,
                         Routes.ATTACHMENTS,
                         Routes.GATEWAYS,

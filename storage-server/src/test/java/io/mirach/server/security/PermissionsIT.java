@@ -224,6 +224,11 @@ class PermissionsIT {
     }
 
     @Test
+    void aTenantOrdersForHostsOnlyItsVolumesAtItsGateways() throws Exception {
+        new HostOrderRights(cluster).check();
+    }
+
+    @Test
     void aGatewayGetsAtNothingButWhatIsOrderedThere() throws Exception {
         create(cluster.admin(), "mine", VolumeLabels.DEFAULT_PROJECT);
         create(cluster.admin(), "theirs", VolumeLabels.DEFAULT_PROJECT);

@@ -1,8 +1,8 @@
 package io.mirach.server.admin.health;
 
-import io.mirach.admin.AttachmentView;
 import io.mirach.admin.DfView;
 import io.mirach.admin.GatewayView;
+import io.mirach.admin.HostOrderView;
 import io.mirach.admin.NodeSummary;
 import io.mirach.admin.PgView;
 import io.mirach.admin.StatusView;
@@ -37,13 +37,13 @@ final class HealthReport {
     }
 
     static StatusView of(ClusterImage image, ClusterReports reports, Optional<String> metaLeader) {
-        return new HealthReport(image, reports).status(metaLeader, reports.attachments());
+        return new HealthReport(image, reports).status(metaLeader, true);
     }
 
-    /** Without the attachments, which are most of a large cluster's status. */
+    /** Without the attachments and hosts, which are most of a large cluster's status. */
     static StatusView brief(
             ClusterImage image, ClusterReports reports, Optional<String> metaLeader) {
-        return new HealthReport(image, reports).status(metaLeader, List.of());
+        return new HealthReport(image, reports).status(metaLeader, false);
     }
 
     private static Optional<StatusView.Copying> copying(List<PgView> groups) {
@@ -66,7 +66,7 @@ final class HealthReport {
                         running.stream().mapToLong(PgView.Backfill::secondsLeft).max().orElse(-1)));
     }
 
-    private StatusView status(Optional<String> metaLeader, List<AttachmentView> attachments) {
+    private StatusView status(Optional<String> metaLeader, boolean whole) {
         List<NodeSummary> nodes = reports.nodes();
         List<PgView> all = reports.placementGroups();
         List<GatewayView> gateways = reports.gateways();
@@ -81,6 +81,8 @@ final class HealthReport {
         reports.movedNodes().forEach(this::judgeMove);
         gateways.forEach(this::judgeGateway);
         gateways.forEach(this::judgeEnded);
+        List<HostOrderView> hosts = reports.hosts();
+        PathFault.report(PathFault.of(hosts, seen::isGatewayUp), reasons);
         image.volumes()
                 .scheduled()
                 .filter(volume -> reports.scheduleLateMs(volume).isPresent())
@@ -111,7 +113,10 @@ final class HealthReport {
                                         .count(),
                         image.volumes().existingBytes()),
                 gateways,
-                attachments);
+                whole ? reports.attachments() : List.of(),
+                Optional.empty(),
+                Optional.empty(),
+                whole ? hosts : List.of());
     }
 
     private static int count(List<PgView> groups, PgView.Condition condition) {
@@ -301,20 +306,32 @@ final class HealthReport {
                             + String.join(" and on ", twins),
                     "stop the copy, and give it a name and an empty state-dir of its own");
         }
-        if (gateway.state() == GatewayView.State.DOWN && !gateway.volumes().isEmpty()) {
+        if (gateway.state() == GatewayView.State.UP) {
+            return;
+        }
+        List<String> held =
+                gateway.volumes().stream().filter(volume -> holdsItself(gateway, volume)).toList();
+        if (!held.isEmpty()) {
             reasons.add(
                     Health.WARN,
                     "GATEWAY_DOWN",
                     "gateway "
                             + gateway.name()
                             + " is not heard and holds "
-                            + String.join(", ", gateway.volumes()),
+                            + String.join(", ", held),
                     "start it again, or mirach detach "
-                            + gateway.volumes().get(0)
+                            + held.get(0)
                             + " --gateway "
                             + ShellWord.of(gateway.name())
                             + " --force");
         }
+    }
+
+    /** What it holds for hosts is judged by {@link PathFault}. */
+    private boolean holdsItself(GatewayView gateway, String volume) {
+        return image.volumeNamed(volume)
+                .flatMap(v -> image.accessTo(v.id()).heldBy(gateway.name()))
+                .isPresent();
     }
 
     /** What was taken from a gateway matters as long as it has the order to offer it. */
@@ -324,7 +341,7 @@ final class HealthReport {
                     image.volumeNamed(ended.volume())
                             .flatMap(v -> image.accessTo(v.id()).exportAt(gateway.name()))
                             .isPresent();
-            if (ordered && !gateway.volumes().contains(ended.volume())) {
+            if (ordered && !holdsItself(gateway, ended.volume())) {
                 reasons.add(
                         Health.WARN,
                         "EXPORT_ENDED",

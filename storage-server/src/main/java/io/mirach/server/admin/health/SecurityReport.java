@@ -2,6 +2,8 @@ package io.mirach.server.admin.health;
 
 import io.mirach.admin.access.SecurityView;
 import io.mirach.client.transport.NodeAddress;
+import io.mirach.model.Gateway;
+import io.mirach.model.NvmeAddress;
 import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Trust;
 import io.mirach.server.admin.leader.MetaLeader;
@@ -13,6 +15,8 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 
 /** What {@code mirach status} says of security. It leaves the health as it is, for scripts. */
@@ -30,23 +34,42 @@ public final class SecurityReport {
         this.clock = clock;
     }
 
+    /** Also those that are down, or have no host: they serve in plain text once they do. */
+    static List<String> plainGateways(Collection<Gateway> gateways) {
+        return gateways.stream()
+                .sorted(Comparator.comparing(Gateway::name))
+                .flatMap(
+                        gateway ->
+                                gateway.nvmeUris().stream()
+                                        .filter(uri -> NvmeAddress.parse(uri).plain())
+                                        .map(
+                                                uri ->
+                                                        "gateway "
+                                                                + gateway.name()
+                                                                + " serves NVMe/TCP in plain text at "
+                                                                + uri
+                                                                + "; only the network protects it"))
+                .toList();
+    }
+
     public SecurityView view() {
         MetaState state = leader.state();
+        List<String> warnings = new ArrayList<>(plainGateways(leader.image().gateways().values()));
         if (state.security().isEmpty()) {
             boolean loopback =
                     leader.topology().nodes().values().stream()
                             .allMatch(node -> NodeAddress.parse(node.httpAddress()).isLoopback());
-            return new SecurityView(
-                    SecurityView.State.OPEN,
-                    List.of(
-                            loopback
-                                    ? "every program of this machine may do everything"
-                                    : "whoever reaches a port may do everything; docs/upgrade.md says how to close the cluster"));
+            warnings.add(
+                    0,
+                    loopback
+                            ? "every program of this machine may do everything"
+                            : "whoever reaches a port may do everything; docs/upgrade.md says how to close the cluster");
+            return new SecurityView(SecurityView.State.OPEN, warnings);
         }
         Trust trust = state.security().get().trust();
-        List<String> warnings = new ArrayList<>();
         if (!trust.closed()) {
             warnings.add(
+                    0,
                     "whoever reaches a port may still do everything; next: mirach cluster close");
         }
         leader.topology().nodes().keySet().stream()

@@ -51,6 +51,18 @@ public final class VolumeHealth {
                 Health.WARN,
                 "attached at a gateway that is not heard",
                 "start the gateway, or detach the volume by force"),
+        HOST_CUT_OFF(
+                Health.WARN,
+                "mapped at a gateway that is not heard, and no other path takes over",
+                "start the gateway, or detach the host"),
+        PATH_DOWN(
+                Health.WARN,
+                "a path of a host is down or inaccessible",
+                "start its gateway; if it runs, " + ASK_OPERATOR),
+        PATH_UNUSED(
+                Health.WARN,
+                "a host is connected to only one of its two gateways",
+                "connect it to the other one too"),
         EXPORT_ENDED(
                 Health.WARN,
                 "taken from a gateway that has the order to offer it",
@@ -75,7 +87,7 @@ public final class VolumeHealth {
             boolean one = volumes.size() == 1;
             return new Problem(
                     severity,
-                    name(),
+                    (this == HOST_CUT_OFF ? GATEWAY_DOWN : this).name(),
                     (one ? "volume " + volumes.get(0) : volumes.size() + " volumes")
                             + ": "
                             + finding,
@@ -99,6 +111,19 @@ public final class VolumeHealth {
         this.reports = reports;
         judgeGroups(reports.observations());
         image.gateways().keySet().forEach(gateway -> judgeGateway(gateway, reports.observations()));
+        PathFault.of(reports.hosts(), reports.observations()::isGatewayUp).forEach(this::note);
+    }
+
+    private void note(PathFault fault) {
+        VolumeId id = image.volumeNamed(fault.order().volume()).orElseThrow().id();
+        byGateways
+                .computeIfAbsent(id, first -> EnumSet.noneOf(Trouble.class))
+                .add(
+                        switch (fault.kind()) {
+                            case CUT_OFF -> Trouble.HOST_CUT_OFF;
+                            case DOWN, NOT_LISTENING, INACCESSIBLE -> Trouble.PATH_DOWN;
+                            case UNUSED -> Trouble.PATH_UNUSED;
+                        });
     }
 
     private void judgeGroups(NodeObservations seen) {
@@ -150,11 +175,12 @@ public final class VolumeHealth {
             Set<Trouble> found =
                     byGateways.computeIfAbsent(id, first -> EnumSet.noneOf(Trouble.class));
             boolean held = access.held().anyMatch(each -> each.gateway().equals(gateway));
-            if (held && !up) {
+            boolean own = access.heldBy(gateway).isPresent();
+            if (own && !up) {
                 found.add(Trouble.GATEWAY_DOWN);
-            } else if (held && liesIn(volume, stuck)) {
+            } else if (held && up && liesIn(volume, stuck)) {
                 found.add(Trouble.REQUESTS_STUCK);
-            } else if (!held
+            } else if (!own
                     && ended.contains(volume.name())
                     && access.exportAt(gateway).isPresent()) {
                 found.add(Trouble.EXPORT_ENDED);

@@ -318,6 +318,15 @@ public final class ClusterReports {
                 hosts(volume.id()));
     }
 
+    /** By volume and host. */
+    public List<HostOrderView> hosts() {
+        return image.access().values().stream()
+                .filter(access -> !access.hosts().isEmpty())
+                .flatMap(access -> hosts(access.volume()).stream())
+                .sorted(Comparator.comparing(HostOrderView::volume))
+                .toList();
+    }
+
     public List<HostOrderView> hosts(VolumeId volume) {
         return new HostReports(image, seen.gatewayRuns()).of(volume);
     }

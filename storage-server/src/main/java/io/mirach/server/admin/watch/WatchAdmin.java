@@ -16,6 +16,7 @@ import io.mirach.load.TimeSpent;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Export;
+import io.mirach.model.HostOrder;
 import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
@@ -222,12 +223,15 @@ public record WatchAdmin(
                 health,
                 (int) volume.snapshots().stream().filter(Snapshot::visible).count(),
                 Stream.concat(
-                                access.held().map(Attachment::gateway),
+                                access.held()
+                                        .filter(a -> a.nqn().isEmpty())
+                                        .map(Attachment::gateway),
                                 access.exports().stream().map(Export::gateway))
                         .distinct()
                         .toList(),
                 access.exports().stream().map(Export::gateway).toList(),
                 volume.createdAtMs(),
-                load);
+                load,
+                access.hosts().stream().map(HostOrder::host).toList());
     }
 }

@@ -31,6 +31,7 @@ class ConsoleViewsTest {
                     entry("FoundRecords", "FoundRecords"),
                     entry("FoundVolumes", "FoundVolumes"),
                     entry("Gateway", "GatewayView"),
+                    entry("HostOrder", "HostOrderView"),
                     entry("LoadHistory", "HistoryView"),
                     entry("Overview", "OverviewView"),
                     entry("Project", "ProjectView"),

@@ -195,6 +195,7 @@ class OpenApiTest {
     private static String sampleText(String field) throws Exception {
         return switch (field) {
             case "path" -> "/disks/4";
+            case "host" -> "nqn.2026-01.com.example:host7";
             case "snapshots" -> "db@monday";
             case "digest" -> "0".repeat(64);
             case "publicKey" -> {

@@ -1,0 +1,68 @@
+package io.mirach.cli;
+
+import io.mirach.admin.AdminClient;
+import io.mirach.admin.HostClient;
+import io.mirach.admin.HostOrderView;
+import io.mirach.admin.HostOrderView.PathView;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import java.io.PrintWriter;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+
+/** How commands show host orders and their paths. */
+public final class HostPaths {
+    private HostPaths() {}
+
+    /** All that the caller may see. */
+    public static List<HostOrderView> fetch(AdminClient client) {
+        try {
+            return new HostClient(client).all();
+        } catch (MirachException e) {
+            // Older releases have neither the route nor such orders.
+            if (e.code() == ErrorCode.INVALID_ARGUMENT) {
+                return List.of();
+            }
+            throw e;
+        }
+    }
+
+    /** One row for each path. */
+    public static Table table(List<HostOrderView> orders) {
+        Table table = new Table("VOLUME", "MODE", "GATEWAY", "PATH", "CONNECTED", "HOST NQN");
+        for (HostOrderView order : orders) {
+            for (PathView path : order.paths()) {
+                table.row(
+                        order.volume(),
+                        Wording.of(order.mode()),
+                        path.gateway(),
+                        state(path),
+                        path.state().isEmpty() ? "" : path.connected() ? "yes" : "no",
+                        order.host());
+            }
+        }
+        return table;
+    }
+
+    /** Below other output; nothing if there are no orders. */
+    public static void printBelow(List<HostOrderView> orders, PrintWriter out) {
+        if (!orders.isEmpty()) {
+            out.println();
+            table(orders).print(out, "");
+        }
+    }
+
+    /** {@code NQN (gw1 optimized, gw2 not heard)}. */
+    public static String inOneLine(HostOrderView order) {
+        return order.paths().stream()
+                .map(path -> path.gateway() + " " + state(path))
+                .collect(Collectors.joining(", ", order.host() + " (", ")"));
+    }
+
+    public static String state(PathView path) {
+        return path.state()
+                .map(state -> state.name().toLowerCase(Locale.ROOT).replace('_', '-'))
+                .orElse("not heard");
+    }
+}
