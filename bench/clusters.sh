@@ -67,10 +67,10 @@ END
     export MIRACH_ENDPOINT="$2.1:7480,$2.2:7480,$2.3:7480"
 }
 
-gateway() { # KIND [SETTING]
+gateway() { # KIND [SETTING [MORE_ADDRESSES]]
     start gateway "$1" <<END
 endpoints: [$MIRACH_ENDPOINT]
-listen: [unix://$work/$1.sock]
+listen: [unix://$work/$1.sock${3:+, $3}]
 state-dir: $work/state-$1
 ${2:-}
 END

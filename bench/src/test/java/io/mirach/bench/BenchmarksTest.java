@@ -13,6 +13,7 @@ class BenchmarksTest {
     private static final List<Class<?>> EXPECTED =
             List.of(
                     FrameCodecBenchmark.class,
+                    NvmeCodecBenchmark.class,
                     ChunkStoreBenchmark.class,
                     OldVolumeBenchmark.class,
                     NbdSessionBenchmark.class);

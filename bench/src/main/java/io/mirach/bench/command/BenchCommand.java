@@ -9,6 +9,7 @@ import io.mirach.cli.CliContext;
 import io.mirach.cli.ExitCode;
 import io.mirach.cli.MirachCommand;
 import io.mirach.cli.TimeSpan;
+import io.mirach.model.NvmeAddress;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeName;
 import io.mirach.nbd.client.NbdUriParts;
@@ -45,12 +46,14 @@ import picocli.CommandLine.Spec;
             "  mirach bench                                     all, about 2 minutes",
             "  mirach bench --jobs randwrite-4k-qd1,randread-4k-qd1 --runtime 30 --warmup 120",
             "  mirach bench --native                            by Mirach's own client, without NBD",
+            "  mirach bench --nvme                              by NVMe/TCP",
             "  mirach bench --uri $(mirach attach vm1 | tail -1) --jobs randread-4k-qd32",
             "  mirach bench --uri 'nbd+unix:///?socket=/tmp/nbd.sock' --overwrite   any NBD server",
             "  mirach bench -o json > result.json"
         })
 final class BenchCommand implements Callable<Integer> {
     private static final Duration LONGEST = Duration.ofDays(1);
+    private static final int MAX_ROUNDS = 1000;
 
     enum Output {
         TABLE,
@@ -73,6 +76,26 @@ final class BenchCommand implements Callable<Integer> {
             fallbackValue = "",
             description = "By Mirach's own client instead of NBD: this volume, or a temporary one.")
     Optional<String> nativeVolume = Optional.empty();
+
+    @Option(names = "--nvme", description = "By NVMe/TCP instead of NBD, on a temporary volume.")
+    boolean nvme;
+
+    @Option(names = "--digests", description = "With --nvme: checksums of headers and data.")
+    boolean digests;
+
+    @Option(
+            names = "--address",
+            paramLabel = "IP",
+            description = "With --nvme: this machine's address, if the gateway is on another.")
+    Optional<String> address = Optional.empty();
+
+    @Option(
+            names = "--against-nbd",
+            paramLabel = "ROUNDS",
+            description =
+                    "With --nvme: run each job by NBD over TCP and by NVMe/TCP alternately, so many"
+                            + " times, on one volume that both share.")
+    Optional<Integer> rounds = Optional.empty();
 
     @Option(
             names = "--create",
@@ -191,8 +214,7 @@ final class BenchCommand implements Callable<Integer> {
                     "leave it out: a temporary volume holds no data");
         }
         if (gateway.isPresent() && (named || nativeVolume.isPresent())) {
-            throw invalid(
-                    "--gateway chooses who serves the temporary volume over NBD", "leave it out");
+            throw invalid("--gateway chooses who serves the temporary volume", "leave it out");
         }
         nativeVolume
                 .filter(v -> !v.isEmpty() && !VolumeName.isValid(v))
@@ -208,6 +230,7 @@ final class BenchCommand implements Callable<Integer> {
         return new BenchRequest(
                 uri.map(NbdUriParts::parse),
                 nativeVolume,
+                checkedNvme(),
                 overwrite,
                 gateway,
                 jobs.map(LoadJob::parseList).orElse(LoadJob.DEFAULTS),
@@ -220,6 +243,29 @@ final class BenchCommand implements Callable<Integer> {
                 dev,
                 endpoint,
                 uri.orElse(""));
+    }
+
+    private Optional<BenchRequest.Nvme> checkedNvme() {
+        if (!nvme) {
+            if (digests || address.isPresent() || rounds.isPresent()) {
+                throw invalid("--digests, --address and --against-nbd go with --nvme", "add it");
+            }
+            return Optional.empty();
+        }
+        if (uri.isPresent() || nativeVolume.isPresent()) {
+            throw invalid("--nvme, --uri and --native exclude each other", "give one of them");
+        }
+        if (rounds.filter(count -> count < 1 || count > MAX_ROUNDS).isPresent()) {
+            throw invalid(
+                    "--against-nbd is from 1 to " + MAX_ROUNDS + ", not " + rounds.get(),
+                    "give e.g. --against-nbd 8");
+        }
+        try {
+            address.ifPresent(NvmeAddress::ip);
+        } catch (IllegalArgumentException e) {
+            throw invalid("--address is " + e.getMessage(), "give e.g. --address 10.0.0.5");
+        }
+        return Optional.of(new BenchRequest.Nvme(digests, address, rounds));
     }
 
     private static Duration time(String option, String text, long leastSeconds) {

@@ -25,7 +25,7 @@ record BenchReport(
         List<String> notes) {
 
     /**
-     * @param path {@code nbd} or {@code native}
+     * @param path {@code nbd}, {@code nvme}, {@code native}, or {@code nbd+nvme} for both in turn
      * @param address its URI, or the volume's name
      * @param regionBytes from its start, where the load is
      * @param temporary made for this, and removed

@@ -1,15 +1,19 @@
 package io.mirach.bench.command;
 
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.HostOrderView;
 import io.mirach.bench.command.BenchReport.Disk;
 import io.mirach.bench.command.BenchReport.Network;
 import io.mirach.bench.command.BenchReport.WarmUp;
+import io.mirach.bench.nvme.NvmeHost;
 import io.mirach.cli.ByteSize;
 import io.mirach.cli.CliContext;
 import io.mirach.cli.ClusterChoice;
 import io.mirach.cli.OrderlyEnd;
 import io.mirach.cli.Progress;
 import io.mirach.client.transport.EventLoops;
+import io.mirach.model.Attachment.Mode;
+import io.mirach.model.NvmeAddress;
 import io.mirach.nbd.client.NbdUriParts;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.HttpEndpoint;
@@ -20,8 +24,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /**
  * One run of {@code mirach bench}, from finding the cluster to removing the temporary volume.
@@ -31,6 +37,8 @@ final class BenchRun {
     private static final Path PROC = Path.of("/proc");
     private static final Duration LIMIT_TIME = Duration.ofSeconds(2);
     private static final Duration ECHO_TIME = Duration.ofMillis(1500);
+    private static final int WARM_UP_TURNS = 10;
+    private static final int NVME_QUEUE_DEPTH = 127;
     private static final String DEV_ENDPOINT_FILE = "endpoint";
 
     private final BenchRequest request;
@@ -39,7 +47,8 @@ final class BenchRun {
     private final LiveProgress progress;
     private final List<String> notes = new ArrayList<>();
     private Optional<TemporaryVolume> temporary = Optional.empty();
-    private Optional<LoadTarget> opened = Optional.empty();
+    // Paths to one volume.
+    private final List<LoadTarget> opened = new ArrayList<>();
 
     BenchRun(BenchRequest request, CliContext context, PrintWriter err) {
         this.request = request;
@@ -68,7 +77,7 @@ final class BenchRun {
         // Whoever interrupted the measuring wants this to be done.
         Thread.interrupted();
         try {
-            opened.ifPresent(LoadTarget::close);
+            opened.forEach(LoadTarget::close);
         } finally {
             temporary.ifPresent(volume -> remove(volume, end));
         }
@@ -87,7 +96,7 @@ final class BenchRun {
     private BenchReport measured(EventLoops loops, OrderlyEnd end) throws InterruptedException {
         ClusterProcesses processes = processes();
         String address = open(loops, end);
-        LoadTarget target = opened.orElseThrow();
+        LoadTarget target = opened.get(0);
         checkTarget(target);
         Optional<Disk> disk =
                 request.skipLimits() ? Optional.empty() : Optional.of(measureDisk(processes));
@@ -95,10 +104,16 @@ final class BenchRun {
                 request.skipLimits() ? Optional.empty() : Optional.of(measureNetwork(loops));
         Limits limits = new Limits(disk, network);
         LoadSession session =
-                new LoadSession(
-                        target, processes, request.regionBytes(), progress, context.clock());
-        double fillSeconds = mayWrite() ? session.fill() : 0;
-        double warmUpSeconds = session.warmUp(request.warmUp());
+                new LoadSession(processes, request.regionBytes(), progress, context.clock());
+        double fillSeconds = mayWrite() ? session.fill(target) : 0;
+        double warmUpSeconds = 0;
+        // Code that was compiled for one path alone is compiled again when the other comes.
+        int turns = opened.size() == 1 ? 1 : WARM_UP_TURNS;
+        for (int turn = 0; turn < turns; turn++) {
+            warmUpSeconds +=
+                    session.warmUp(
+                            opened.get(turn % opened.size()), request.warmUp().dividedBy(turns));
+        }
         WarmUp warmUp =
                 new WarmUp(
                         fillSeconds,
@@ -106,13 +121,14 @@ final class BenchRun {
                         warmUpSeconds,
                         processes.youngestAgeSeconds());
         List<JobResult> results = new ArrayList<>();
+        int rounds = request.nvme().flatMap(BenchRequest.Nvme::rounds).orElse(1);
         for (LoadJob job : request.jobs()) {
-            results.add(session.measure(job, request.runtime(), limits));
+            results.addAll(session.measure(opened, rounds, job, request.runtime(), limits));
         }
         addNotes(processes, warmUp);
         return new BenchReport(
                 new BenchReport.Target(
-                        request.isNative() ? "native" : "nbd",
+                        opened.stream().map(LoadTarget::path).collect(Collectors.joining("+")),
                         address,
                         target.sizeBytes(),
                         request.regionBytes(),
@@ -190,13 +206,17 @@ final class BenchRun {
     /** Opens it; how people call it. */
     private String open(EventLoops loops, OrderlyEnd end) throws InterruptedException {
         if (request.uri().isPresent()) {
-            opened = Optional.of(new NbdTarget(request.uri().get(), loops));
+            opened.add(new NbdTarget(request.uri().get(), loops));
             return request.uriText();
         }
         AdminClient cluster = cluster();
         String name = request.nativeVolume().orElse("");
         if (request.isTemporary()) {
-            TemporaryVolume made = new TemporaryVolume(cluster, new Progress(err, context.clock()));
+            TemporaryVolume made =
+                    new TemporaryVolume(
+                            cluster,
+                            new Progress(err, context.clock()),
+                            request.nvme().isPresent());
             temporary = Optional.of(made);
             end.leaves(
                     "a temporary volume may still be there; remove it with: "
@@ -205,13 +225,55 @@ final class BenchRun {
             name = made.name();
         }
         if (request.isNative()) {
-
-            opened = Optional.of(new NativeTarget(cluster, name, !mayWrite(), loops));
+            opened.add(new NativeTarget(cluster, name, !mayWrite(), loops));
             return name;
         }
-        String uri = preferred(temporary.orElseThrow().export(request.gateway()));
-        opened = Optional.of(new NbdTarget(NbdUriParts.parse(uri), loops));
+        TemporaryVolume volume = temporary.orElseThrow();
+        if (request.nvme().isEmpty()) {
+            return openNbd(preferred(volume.export(request.gateway(), Mode.READ_WRITE)), loops);
+        }
+        if (request.nvme().get().rounds().isEmpty()) {
+            return openNvme(volume, Mode.READ_WRITE, loops);
+        }
+        return openNbd(overTcp(volume.export(request.gateway(), Mode.SHARED)), loops)
+                + " and "
+                + openNvme(volume, Mode.SHARED, loops);
+    }
+
+    private String openNbd(String uri, EventLoops loops) {
+        opened.add(new NbdTarget(NbdUriParts.parse(uri), loops));
         return uri;
+    }
+
+    private String openNvme(TemporaryVolume volume, Mode mode, EventLoops loops) {
+        BenchRequest.Nvme nvme = request.nvme().orElseThrow();
+        HostOrderView order = volume.order(request.gateway(), mode, nvme.address());
+        // The order has an address for other machines only if it names this one's.
+        NvmeAddress address =
+                order.paths().get(0).nvmeUris().stream()
+                        .map(NvmeAddress::parse)
+                        .max(Comparator.comparing(NvmeAddress::plain))
+                        .orElseThrow(() -> listensNowhere("NVMe/TCP", "nvme://127.0.0.1:4420"));
+        // One connection, as with NBD, unless a job needs more.
+        int depth = request.jobs().stream().mapToInt(LoadJob::depth).max().orElse(1);
+        int queues = (depth - 1) / NVME_QUEUE_DEPTH + 1;
+        NvmeHost.Settings settings =
+                new NvmeHost.Settings(
+                        address, order.subsystem(), order.host(), queues, nvme.digests());
+        opened.add(new NvmeTarget(NvmeHost.connect(settings, loops)));
+        return address.toString();
+    }
+
+    private static String overTcp(List<String> uris) {
+        return uris.stream()
+                .filter(uri -> uri.startsWith("nbd:"))
+                .findFirst()
+                .orElseThrow(() -> listensNowhere("NBD over TCP", "tcp://127.0.0.1:10809"));
+    }
+
+    private static MirachException listensNowhere(String protocol, String example) {
+        return new MirachException(ErrorCode.INVALID_CONFIG, "the gateway serves no " + protocol)
+                .withRemedy("add " + example + " under 'listen' in its configuration");
     }
 
     /** A unix socket if it is one of this machine. */
@@ -300,7 +362,7 @@ final class BenchRun {
 
     private Network measureNetwork(EventLoops loops) {
         progress.show("measuring the round trip");
-        boolean unix = opened.orElseThrow() instanceof NbdTarget nbd && nbd.isUnix();
+        boolean unix = opened.get(0) instanceof NbdTarget nbd && nbd.isUnix();
         SocketEcho echo = new SocketEcho(unix, ECHO_TIME);
         List<SocketEcho.Rate> rates =
                 request.jobs().stream()

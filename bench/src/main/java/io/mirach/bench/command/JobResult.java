@@ -5,6 +5,7 @@ import java.util.Optional;
 /**
  * What a job reached.
  *
+ * @param path as {@link LoadTarget#path}
  * @param seconds measured, without the warm-up
  * @param latency of a request, from its submission to its reply
  * @param clusterCpuMicrosPerRequest of all processes of the cluster that could be seen; empty
@@ -14,6 +15,7 @@ import java.util.Optional;
  */
 record JobResult(
         String job,
+        String path,
         long requests,
         double seconds,
         double iops,

@@ -5,13 +5,16 @@ import io.mirach.cli.CliClock;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.HdrHistogram.Histogram;
 
-/** Puts one target under one load after the other. Confined to the command's thread. */
+/** Puts one volume under one load after the other. Confined to the command's thread. */
 final class LoadSession {
     private static final Duration LOOK_INTERVAL = Duration.ofMillis(200);
 
@@ -21,11 +24,13 @@ final class LoadSession {
     /** At the start of each job, not measured: what the job before left in flight settles. */
     private static final Duration RAMP = Duration.ofSeconds(1);
 
+    /** The same, if only the path to the volume has changed. */
+    private static final Duration SHORT_RAMP = LOOK_INTERVAL;
+
     private static final LoadJob FILL = new LoadJob(false, true, 128 << 10, 16);
     private static final LoadJob WARM_UP_WRITE = new LoadJob(true, true, LoadJob.BLOCK_BYTES, 16);
     private static final LoadJob WARM_UP_READ = new LoadJob(true, false, LoadJob.BLOCK_BYTES, 16);
 
-    private final LoadTarget target;
     private final ClusterProcesses processes;
     private final StampedBlocks blocks;
     private final long regionBytes;
@@ -38,12 +43,7 @@ final class LoadSession {
      * @param regionBytes from the target's start; a multiple of 4 MiB
      */
     LoadSession(
-            LoadTarget target,
-            ClusterProcesses processes,
-            long regionBytes,
-            LiveProgress progress,
-            CliClock clock) {
-        this.target = target;
+            ClusterProcesses processes, long regionBytes, LiveProgress progress, CliClock clock) {
         this.processes = processes;
         this.regionBytes = regionBytes;
         this.progress = progress;
@@ -53,8 +53,8 @@ final class LoadSession {
     }
 
     /** Writes the region once, so that reads find blocks; the seconds it took. */
-    double fill() throws InterruptedException {
-        LoadRun run = run(FILL);
+    double fill(LoadTarget target) throws InterruptedException {
+        LoadRun run = run(target, FILL);
         long start = clock.nanoTime();
         CompletableFuture<Void> ended = run.startOnePass();
         long requests = regionBytes / FILL.requestBytes();
@@ -73,12 +73,13 @@ final class LoadSession {
      *
      * @return the seconds of load
      */
-    double warmUp(Duration time) throws InterruptedException {
+    double warmUp(LoadTarget target, Duration time) throws InterruptedException {
         if (time.isZero()) {
             return 0;
         }
-        LoadRun reads = run(WARM_UP_READ);
-        Optional<LoadRun> writes = filled ? Optional.of(run(WARM_UP_WRITE)) : Optional.empty();
+        LoadRun reads = run(target, WARM_UP_READ);
+        Optional<LoadRun> writes =
+                filled ? Optional.of(run(target, WARM_UP_WRITE)) : Optional.empty();
         CompletableFuture<Void> reading = reads.start();
         Optional<CompletableFuture<Void>> writing = writes.map(LoadRun::start);
         long start = clock.nanoTime();
@@ -90,12 +91,29 @@ final class LoadSession {
         return (clock.nanoTime() - start) / 1e9;
     }
 
-    /** Runs the job for that time. */
-    JobResult measure(LoadJob job, Duration time, Limits limits) throws InterruptedException {
-        LoadRun run = run(job);
+    /** In each round, runs the job for that time on each target. */
+    List<JobResult> measure(
+            List<LoadTarget> targets, int rounds, LoadJob job, Duration time, Limits limits)
+            throws InterruptedException {
+        List<JobResult> results = new ArrayList<>();
+        List<LoadTarget> order = new ArrayList<>(targets);
+        for (int round = 0; round < rounds; round++) {
+            for (LoadTarget target : order) {
+                results.add(measure(target, job, round == 0 ? RAMP : SHORT_RAMP, time, limits));
+            }
+            // So that a drift favours none.
+            Collections.reverse(order);
+        }
+        return results;
+    }
+
+    private JobResult measure(
+            LoadTarget target, LoadJob job, Duration ramp, Duration time, Limits limits)
+            throws InterruptedException {
+        LoadRun run = run(target, job);
         CompletableFuture<Void> ended = run.start();
         long rampStart = clock.nanoTime();
-        observe(run, ended, after(rampStart, RAMP), () -> job.name());
+        observe(run, ended, after(rampStart, ramp), () -> job.name());
         OptionalLong cpuBefore = processes.cpuMicros();
         OptionalLong ownCpuBefore = processes.ownCpuMicros();
         long completedBefore = run.completed();
@@ -115,6 +133,7 @@ final class LoadSession {
         double iops = requests / seconds;
         return new JobResult(
                 job.name(),
+                target.path(),
                 requests,
                 seconds,
                 iops,
@@ -125,7 +144,7 @@ final class LoadSession {
                 limits.of(job, iops));
     }
 
-    private LoadRun run(LoadJob job) {
+    private LoadRun run(LoadTarget target, LoadJob job) {
         return new LoadRun(job, target, blocks, filled, regionBytes, ++seed, clock::nanoTime);
     }
 

@@ -7,6 +7,9 @@ import java.util.concurrent.CompletableFuture;
 
 /** A block device under test. Requests are made on {@link #loop} alone, and never block. */
 interface LoadTarget extends AutoCloseable {
+    /** {@code nbd}, {@code nvme} or {@code native}. */
+    String path();
+
     long sizeBytes();
 
     boolean readOnly();

@@ -62,6 +62,11 @@ final class NativeTarget implements LoadTarget {
     }
 
     @Override
+    public String path() {
+        return "native";
+    }
+
+    @Override
     public long sizeBytes() {
         return volume.sizeBytes();
     }

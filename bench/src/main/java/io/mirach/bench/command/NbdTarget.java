@@ -40,6 +40,11 @@ final class NbdTarget implements LoadTarget {
     }
 
     @Override
+    public String path() {
+        return "nbd";
+    }
+
+    @Override
     public long sizeBytes() {
         return connection.sizeBytes();
     }

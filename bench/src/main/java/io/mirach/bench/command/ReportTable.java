@@ -7,7 +7,6 @@ import io.mirach.cli.ByteSize;
 import io.mirach.cli.Table;
 import java.io.PrintWriter;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** The report for people. */
@@ -122,7 +121,9 @@ final class ReportTable {
                         ">REACHED");
         for (JobResult job : report.jobs()) {
             table.row(
-                    job.job(),
+                    job.path().equals(report.target().path())
+                            ? job.job()
+                            : job.job() + " " + job.path(),
                     format("%.0f", job.iops()),
                     format("%.1f", job.mebibytesPerSecond()),
                     millis(job.latency().p50()),
@@ -136,10 +137,11 @@ final class ReportTable {
         }
         table.print(out, "");
         out.println();
-        for (JobResult job : report.jobs()) {
-            Optional<JobResult.Limit> limit = job.limit();
-            limit.ifPresent(l -> out.println("limit of " + job.job() + ": " + l.meaning()));
-        }
+        report.jobs().stream()
+                .filter(job -> job.limit().isPresent())
+                .map(job -> "limit of " + job.job() + ": " + job.limit().orElseThrow().meaning())
+                .distinct()
+                .forEach(out::println);
     }
 
     private static String millis(double micros) {

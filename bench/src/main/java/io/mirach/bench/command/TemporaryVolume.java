@@ -4,6 +4,9 @@ import io.mirach.admin.AdminClient;
 import io.mirach.admin.CreateVolumeRequest;
 import io.mirach.admin.ExportRequest;
 import io.mirach.admin.ExportView;
+import io.mirach.admin.HostClient;
+import io.mirach.admin.HostOrderRequest;
+import io.mirach.admin.HostOrderView;
 import io.mirach.admin.VolumeView;
 import io.mirach.cli.Progress;
 import io.mirach.model.Attachment;
@@ -23,13 +26,19 @@ final class TemporaryVolume {
 
     private final AdminClient admin;
     private final Progress progress;
+    private final boolean forHost;
     private final String name = "bench-" + UUID.randomUUID().toString().substring(0, 8);
+    private final String host = "nqn.2014-08.org.nvmexpress:uuid:" + UUID.randomUUID();
     private boolean created;
     private boolean ordered;
 
-    TemporaryVolume(AdminClient admin, Progress progress) {
+    /**
+     * @param forHost whether it will get an {@link #order}
+     */
+    TemporaryVolume(AdminClient admin, Progress progress, boolean forHost) {
         this.admin = admin;
         this.progress = progress;
+        this.forHost = forHost;
     }
 
     String name() {
@@ -38,7 +47,8 @@ final class TemporaryVolume {
 
     /** Commands for a user. */
     String removalByHand() {
-        return "mirach detach " + name + "; mirach volume rm " + name + " --now";
+        String withdrawal = forHost ? "mirach detach " + name + " --host " + host + "; " : "";
+        return withdrawal + "mirach detach " + name + "; mirach volume rm " + name + " --now";
     }
 
     /** Returns once every placement group knows it. */
@@ -60,10 +70,10 @@ final class TemporaryVolume {
     }
 
     /** Has a gateway serve it; its NBD URIs. */
-    List<String> export(Optional<String> gateway) throws InterruptedException {
+    List<String> export(Optional<String> gateway, Attachment.Mode mode)
+            throws InterruptedException {
         ordered = true;
-        ExportView order =
-                admin.export(name, new ExportRequest(gateway, Attachment.Mode.READ_WRITE));
+        ExportView order = admin.export(name, new ExportRequest(gateway, mode));
         VolumeView volume =
                 progress.watch(
                         () -> admin.volume(name),
@@ -84,6 +94,14 @@ final class TemporaryVolume {
         return order.nbdUris();
     }
 
+    /** Has a gateway serve it over NVMe/TCP, to a host whose name is made up for this. */
+    HostOrderView order(Optional<String> gateway, Attachment.Mode mode, Optional<String> address) {
+        HostOrderRequest request =
+                new HostOrderRequest(
+                        host, gateway.stream().toList(), mode, address.stream().toList(), false);
+        return new HostClient(admin).order(name, request, EXPORT_LIMIT);
+    }
+
     private static boolean isServed(VolumeView volume) {
         return volume.attachments().stream()
                 .anyMatch(a -> a.nqn().isEmpty() && a.state() == Attachment.State.LIVE);
@@ -98,6 +116,9 @@ final class TemporaryVolume {
             return;
         }
         try {
+            if (forHost) {
+                new HostClient(admin).withdraw(name, host);
+            }
             if (ordered) {
                 admin.removeExport(name);
                 ordered = false;

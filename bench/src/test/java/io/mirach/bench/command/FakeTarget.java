@@ -20,6 +20,11 @@ final class FakeTarget implements LoadTarget {
     final List<Request> requests = new ArrayList<>();
 
     @Override
+    public String path() {
+        return "fake";
+    }
+
+    @Override
     public long sizeBytes() {
         return 1 << 20;
     }
