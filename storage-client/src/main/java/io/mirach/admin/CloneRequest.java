@@ -1,6 +1,9 @@
 package io.mirach.admin;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import io.mirach.model.IoLimitsChange;
 import io.mirach.model.Volume;
+import io.mirach.model.VolumeLabels;
 import io.mirach.model.VolumeName;
 import java.util.Objects;
 import java.util.Optional;
@@ -11,13 +14,30 @@ import java.util.Optional;
  * @param name of the new volume
  * @param snapshot of the parent; empty: as the parent is now
  * @param sizeBytes no less than the parent's; empty: the same
+ * @param labels in place of the parent's tags; without a project, or with {@code default}, it is in
+ *     the parent's. This and the following need level 4
+ * @param limits those that are to differ from the parent's
+ * @param flattenDeep whether the cluster flattens it if it has more than 8 ancestors; may be left
+ *     out
  */
-public record CloneRequest(String name, Optional<String> snapshot, Optional<Long> sizeBytes) {
+public record CloneRequest(
+        String name,
+        Optional<String> snapshot,
+        Optional<Long> sizeBytes,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<VolumeLabels> labels,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<IoLimitsChange> limits,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) Boolean flattenDeep) {
     public CloneRequest {
         VolumeName.check(name);
         snapshot = Objects.requireNonNullElse(snapshot, Optional.empty());
         snapshot.ifPresent(VolumeName::check);
         sizeBytes = Objects.requireNonNullElse(sizeBytes, Optional.empty());
         sizeBytes.ifPresent(Volume::checkSize);
+        flattenDeep = Objects.requireNonNullElse(flattenDeep, false);
+    }
+
+    /** With its parent's labels and limits. */
+    public CloneRequest(String name, Optional<String> snapshot, Optional<Long> sizeBytes) {
+        this(name, snapshot, sizeBytes, Optional.empty(), Optional.empty(), false);
     }
 }

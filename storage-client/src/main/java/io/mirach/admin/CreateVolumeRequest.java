@@ -1,10 +1,13 @@
 package io.mirach.admin;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.HasDefault;
+import io.mirach.model.IoLimitsChange;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
 import io.mirach.model.VolumeName;
 import java.util.Objects;
+import java.util.Optional;
 
 /**
  * A new, thin volume.
@@ -14,13 +17,15 @@ import java.util.Objects;
  * @param strictReads whether the leader asks a majority before each read, instead of trusting its
  *     lease; may be left out
  * @param labels its project and tags; may be left out
+ * @param limits on its requests and bytes per second, from level 4 on
  */
 public record CreateVolumeRequest(
         String name,
         long sizeBytes,
         Integer extentBytes,
         Boolean strictReads,
-        @HasDefault VolumeLabels labels) {
+        @HasDefault VolumeLabels labels,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<IoLimitsChange> limits) {
     public CreateVolumeRequest {
         VolumeName.check(name);
         Volume.checkSize(sizeBytes);
@@ -29,6 +34,16 @@ public record CreateVolumeRequest(
         }
         strictReads = Objects.requireNonNullElse(strictReads, false);
         labels = Objects.requireNonNullElse(labels, VolumeLabels.NONE);
+    }
+
+    /** Without limits. */
+    public CreateVolumeRequest(
+            String name,
+            long sizeBytes,
+            Integer extentBytes,
+            Boolean strictReads,
+            VolumeLabels labels) {
+        this(name, sizeBytes, extentBytes, strictReads, labels, Optional.empty());
     }
 
     /**

@@ -293,7 +293,7 @@ public final class Routes {
      */
     public static String page(String list, int limit, String after) {
         return list
-                + "?limit="
+                + (list.contains("?") ? "&limit=" : "?limit=")
                 + limit
                 + (after.isEmpty()
                         ? ""
@@ -344,6 +344,11 @@ public final class Routes {
             query.add("with-snapshots=true");
         }
         return path(VOLUME, volumeName) + query;
+    }
+
+    /** {@link #VOLUME} for a DELETE that its snapshots outlive. */
+    public static String deletionKeepingSnapshots(String volumeName, boolean now) {
+        return path(VOLUME, volumeName) + "?keep-snapshots=true" + (now ? "&now=true" : "");
     }
 
     /** The DELETE of a volume or snapshot, which clones do not hinder. */

@@ -19,6 +19,7 @@ import java.util.Optional;
  * @param set names all snapshots that were taken at one instant, of several volumes
  * @param digestConfirmed whether the digest was recorded with {@code If-Match}, from level 4 on.
  *     Any other may be that of an earlier snapshot of this name, and a confirmed one replaces it
+ * @param volumeDeleted whether it has outlived its volume
  */
 public record SnapshotView(
         String volume,
@@ -32,7 +33,8 @@ public record SnapshotView(
         Boolean scheduled,
         Optional<String> digest,
         Optional<Long> set,
-        Boolean digestConfirmed) {
+        Boolean digestConfirmed,
+        Boolean volumeDeleted) {
     public SnapshotView {
         Objects.requireNonNull(volume, "volume");
         Objects.requireNonNull(name, "name");
@@ -43,6 +45,37 @@ public record SnapshotView(
         digest = Objects.requireNonNullElse(digest, Optional.empty());
         set = Objects.requireNonNullElse(set, Optional.empty());
         digestConfirmed = Objects.requireNonNullElse(digestConfirmed, false);
+        volumeDeleted = Objects.requireNonNullElse(volumeDeleted, false);
+    }
+
+    /** One whose volume is there. */
+    public SnapshotView(
+            String volume,
+            String name,
+            long id,
+            long sizeBytes,
+            Snapshot.State state,
+            long createdAtMs,
+            Protection protection,
+            List<String> clones,
+            Boolean scheduled,
+            Optional<String> digest,
+            Optional<Long> set,
+            Boolean digestConfirmed) {
+        this(
+                volume,
+                name,
+                id,
+                sizeBytes,
+                state,
+                createdAtMs,
+                protection,
+                clones,
+                scheduled,
+                digest,
+                set,
+                digestConfirmed,
+                false);
     }
 
     /** One whose digest is not confirmed. */

@@ -29,7 +29,7 @@ public record ClusterLevel(int inForce, int required) {
     /** From this level on volumes can be ordered for hosts, and gateways tell NVMe addresses. */
     public static final int HOST_ORDERS = 4;
 
-    /** From this level on there are the role platform, and gateways for one project's orders. */
+    /** From this level on the API and the roles have what the drivers of platforms need. */
     public static final int PLATFORMS = 4;
 
     /** As programs tell it in their messages. Those of level 0 tell nothing. */

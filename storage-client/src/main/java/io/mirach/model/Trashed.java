@@ -1,14 +1,30 @@
 package io.mirach.model;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import java.util.Objects;
+
 /**
  * A volume is in the trash: it has lost its name and cannot be used, and all that is in it stays
  * until it is deleted for good.
  *
  * @param atMs since when, by the wall clock; milliseconds since 1970
  * @param untilMs from when on it may be deleted
+ * @param keepsSnapshots whether its snapshots stay in use, and it stays for them; from level 4 on
  */
-public record Trashed(long atMs, long untilMs) {
-    /** 0 for a volume that only waits for its clones. */
+public record Trashed(
+        long atMs,
+        long untilMs,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) Boolean keepsSnapshots) {
+    public Trashed {
+        keepsSnapshots = Objects.requireNonNullElse(keepsSnapshots, false);
+    }
+
+    /** With its snapshots. */
+    public Trashed(long atMs, long untilMs) {
+        this(atMs, untilMs, false);
+    }
+
+    /** 0 for a volume that only waits for its clones or snapshots. */
     public long keepMs() {
         return untilMs - atMs;
     }

@@ -248,6 +248,13 @@ public record Volume(
         return state != State.DELETING && lifecycle.trashed().isEmpty();
     }
 
+    /** Whether it was deleted, and stays in the trash for snapshots that outlive it. */
+    public boolean keepsSnapshots() {
+        return state != State.DELETING
+                && lifecycle.trashed().filter(Trashed::keepsSnapshots).isPresent()
+                && snapshots.stream().anyMatch(Snapshot::visible);
+    }
+
     /** Whether placement groups still have to take away what is beyond its end. */
     public boolean isShrinking() {
         return lifecycle.size().pendingBytes().filter(bytes -> bytes <= sizeBytes).isPresent();

@@ -62,6 +62,15 @@ public record VolumeLabels(@HasDefault String project, @HasDefault Map<String, S
         tags.forEach(VolumeLabels::check);
     }
 
+    /**
+     * @param tag KEY or KEY=VALUE
+     */
+    public boolean has(String tag) {
+        String[] parts = tag.split("=", 2);
+        String value = tags.get(parts[0]);
+        return value != null && (parts.length == 1 || value.equals(parts[1]));
+    }
+
     private static void check(String key, String value) {
         if (!KEY.matcher(key).matches()) {
             throw new IllegalArgumentException(

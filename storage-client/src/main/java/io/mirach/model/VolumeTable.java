@@ -174,7 +174,11 @@ public final class VolumeTable extends IdTable<VolumeId, Volume> {
         boolean stays =
                 volume.lifecycle()
                         .trashed()
-                        .filter(trashed -> trashed.keepMs() > 0 || !cloned.isEmpty())
+                        .filter(
+                                trashed ->
+                                        trashed.keepMs() > 0
+                                                || !cloned.isEmpty()
+                                                || volume.keepsSnapshots())
                         .isPresent();
         return forClones + (stays ? largest : 0);
     }

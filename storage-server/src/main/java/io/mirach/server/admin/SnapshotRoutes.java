@@ -14,6 +14,7 @@ import io.mirach.admin.RollbackRequest;
 import io.mirach.admin.Routes;
 import io.mirach.admin.SnapshotView;
 import io.mirach.admin.VolumeView;
+import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotName;
 import io.mirach.model.VolumeName;
 import io.mirach.model.trust.Permission;
@@ -26,6 +27,7 @@ import io.mirach.server.admin.http.Parameter;
 import io.mirach.server.admin.http.Query;
 import io.mirach.server.admin.volume.NamedVolume;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /** The admin API's routes about snapshots and clones. */
 final class SnapshotRoutes {
@@ -34,10 +36,13 @@ final class SnapshotRoutes {
     static void add(ApiRoutes routes) {
         routes.get(Routes.SNAPSHOTS, Permission.SEE_VOLUMES)
                 .named("listSnapshots", "List the snapshots of all volumes")
+                .takes(Parameter.NAME, Parameter.ID)
                 .paged()
                 .streams(
                         SnapshotView.class,
-                        (admin, request) -> admin.snapshotAdmin().all(new Paging(request)));
+                        (admin, request) ->
+                                admin.snapshotAdmin()
+                                        .all(new Paging(request), wanted(Query.of(request))));
         routes.post(Routes.SNAPSHOTS, Permission.CHANGE_VOLUMES)
                 .named("createSnapshotSet", "Take snapshots of up to 128 volumes at one instant")
                 .body(CreateSnapshotSetRequest.class)
@@ -107,13 +112,15 @@ final class SnapshotRoutes {
         routes.delete(Routes.SNAPSHOT, Permission.CHANGE_VOLUMES)
                 .named("deleteSnapshot", "Delete a snapshot")
                 .takes(Parameter.DEFERRED)
+                .repeatable()
                 .does(
                         (admin, request) ->
                                 admin.snapshotAdmin()
                                         .delete(
                                                 snapshotName(request),
                                                 IfMatch.of(request),
-                                                Query.of(request).isSet(Parameter.DEFERRED)));
+                                                Query.of(request).isSet(Parameter.DEFERRED),
+                                                IdempotencyKey.of(request, "delete")));
         routes.post(Routes.SNAPSHOT_PROTECTION, Permission.CHANGE_VOLUMES)
                 .named("protectSnapshot", "Protect or lock a snapshot, or end its protection")
                 .body(ProtectSnapshotRequest.class)
@@ -129,14 +136,18 @@ final class SnapshotRoutes {
                 .named("rollBackVolume", "Roll a volume back to a snapshot")
                 .body(RollbackRequest.class)
                 .destroys()
+                .repeatable()
                 .answers(
                         VolumeView.class,
-                        (admin, request) ->
-                                admin.snapshotAdmin()
-                                        .rollBack(
-                                                snapshotName(request),
-                                                IfMatch.of(request),
-                                                body(request, RollbackRequest.class)));
+                        (admin, request) -> {
+                            var body = body(request, RollbackRequest.class);
+                            return admin.snapshotAdmin()
+                                    .rollBack(
+                                            snapshotName(request),
+                                            IfMatch.of(request),
+                                            body,
+                                            IdempotencyKey.of(request, body));
+                        });
         routes.post(Routes.VOLUME_CLONES, Permission.CHANGE_VOLUMES)
                 .named("cloneVolume", "Clone a volume or one of its snapshots")
                 .body(CloneRequest.class)
@@ -156,6 +167,14 @@ final class SnapshotRoutes {
                 .answers(
                         VolumeView.class,
                         (admin, request) -> admin.cloneAdmin().flatten(NamedVolume.of(request)));
+    }
+
+    private static Predicate<Snapshot> wanted(Query query) {
+        Optional<String> name = query.text(Parameter.NAME);
+        Optional<Long> id = query.number(Parameter.ID);
+        return snapshot ->
+                name.map(snapshot.name()::equals).orElse(true)
+                        && id.orElse(snapshot.id()) == snapshot.id();
     }
 
     private static Optional<String> to(Context request) {

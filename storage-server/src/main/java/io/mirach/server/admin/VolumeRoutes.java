@@ -22,15 +22,21 @@ import io.mirach.admin.TrashedView;
 import io.mirach.admin.VolumeSettings;
 import io.mirach.admin.VolumeView;
 import io.mirach.model.Project;
+import io.mirach.model.Volume;
 import io.mirach.model.trust.Permission;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.admin.http.Exchange;
+import io.mirach.server.admin.http.HttpMessages;
 import io.mirach.server.admin.http.IdempotencyKey;
 import io.mirach.server.admin.http.Paging;
 import io.mirach.server.admin.http.Parameter;
 import io.mirach.server.admin.http.Query;
 import io.mirach.server.admin.volume.NamedVolume;
+import io.mirach.server.admin.volume.VolumeAdmin;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
 
 /** The admin API's routes about volumes, who may use them, projects and the trash. */
 final class VolumeRoutes {
@@ -47,10 +53,13 @@ final class VolumeRoutes {
     private static void volumes(ApiRoutes routes) {
         routes.get(Routes.VOLUMES, Permission.SEE_VOLUMES)
                 .named("listVolumes", "List volumes")
+                .takes(Parameter.TAG, Parameter.ID)
                 .paged()
                 .lists(
                         VolumeView.class,
-                        (admin, request) -> admin.volumeAdmin().all(new Paging(request)));
+                        (admin, request) ->
+                                admin.volumeAdmin()
+                                        .all(new Paging(request), wanted(Query.of(request))));
         routes.get(Routes.VOLUME, Permission.SEE_VOLUMES)
                 .named("getVolume", "Show a volume")
                 .answers(
@@ -74,7 +83,7 @@ final class VolumeRoutes {
                         });
         routes.post(Routes.VOLUME_SETTINGS, Permission.CHANGE_VOLUMES)
                 .named("changeVolumeSettings", "Change a volume's limits, labels or reads")
-                .details("`limits` also needs the permission `MAINTAIN`, which tenants lack.")
+                .details("`limits` also needs the permission `LIMIT`.")
                 .body(VolumeSettings.class)
                 .answers(
                         VolumeView.class,
@@ -109,28 +118,42 @@ final class VolumeRoutes {
         routes.post(Routes.VOLUME_RENAME, Permission.CHANGE_VOLUMES)
                 .named("renameVolume", "Rename a volume")
                 .body(RenameRequest.class)
+                .repeatable()
                 .answers(
                         VolumeView.class,
-                        (admin, request) ->
-                                admin.volumeAdmin()
-                                        .rename(
-                                                NamedVolume.of(request),
-                                                body(request, RenameRequest.class)));
+                        (admin, request) -> {
+                            var body = body(request, RenameRequest.class);
+                            return admin.volumeAdmin()
+                                    .rename(
+                                            NamedVolume.of(request),
+                                            body,
+                                            IdempotencyKey.of(request, body));
+                        });
         routes.delete(Routes.VOLUME, Permission.CHANGE_VOLUMES)
                 .named("deleteVolume", "Move a volume to the trash, or delete it for good")
                 .takes(Parameter.NOW, Permission.PURGE)
-                .takes(Parameter.WITH_SNAPSHOTS, Parameter.DEFERRED)
+                .takes(Parameter.WITH_SNAPSHOTS, Parameter.DEFERRED, Parameter.KEEP_SNAPSHOTS)
+                .repeatable()
                 .does(VolumeRoutes::delete);
     }
 
     private static void delete(ClusterAdmin admin, Context request) {
-        boolean now = Query.of(request).isSet(Parameter.NOW);
-        boolean withSnapshots = Query.of(request).isSet(Parameter.WITH_SNAPSHOTS);
-        if (Query.of(request).isSet(Parameter.DEFERRED)) {
-            admin.volumeAdmin().deleteDeferred(NamedVolume.of(request), now, withSnapshots);
-        } else {
-            admin.volumeAdmin().delete(NamedVolume.of(request), now, withSnapshots);
-        }
+        Query query = Query.of(request);
+        var how =
+                new VolumeAdmin.Deletion(
+                        query.isSet(Parameter.NOW),
+                        query.isSet(Parameter.WITH_SNAPSHOTS),
+                        query.isSet(Parameter.DEFERRED),
+                        query.isSet(Parameter.KEEP_SNAPSHOTS));
+        admin.volumeAdmin().delete(NamedVolume.of(request), how, IdempotencyKey.of(request, how));
+    }
+
+    private static Predicate<Volume> wanted(Query query) {
+        List<String> tags = query.filled(Parameter.TAG).distinct().toList();
+        Optional<Long> id = query.number(Parameter.ID);
+        return volume ->
+                tags.stream().allMatch(volume.lifecycle().labels()::has)
+                        && id.orElse(volume.id().value()) == volume.id().value();
     }
 
     private static void access(ApiRoutes routes) {
@@ -161,18 +184,15 @@ final class VolumeRoutes {
                                 admin.accessAdmin()
                                         .export(
                                                 NamedVolume.of(request),
-                                                body(request, ExportRequest.class),
+                                                HttpMessages.optionalBody(
+                                                        request, ExportRequest.class),
                                                 Query.of(request).patience()));
         routes.delete(Routes.VOLUME_EXPORT, Permission.CHANGE_VOLUMES)
                 .named("unexportVolume", "Have a gateway stop offering a volume")
-                .takes(Parameter.GATEWAY, Parameter.WAIT)
-                .does(
-                        (admin, request) ->
-                                admin.accessAdmin()
-                                        .removeExport(
-                                                NamedVolume.of(request),
-                                                Query.of(request).text(Parameter.GATEWAY),
-                                                Query.of(request).patience()));
+                .details(
+                        "With `force` the gateway is also fenced, whether or not it lives, and a wrong name is refused.")
+                .takes(Parameter.GATEWAY, Parameter.WAIT, Parameter.FORCE)
+                .does(VolumeRoutes::unexport);
         routes.post(Routes.VOLUME_DETACH, Permission.CHANGE_VOLUMES)
                 .named("detachVolume", "Revoke an attachment, and fence its holder")
                 .body(DetachRequest.class)
@@ -184,6 +204,20 @@ final class VolumeRoutes {
                                             NamedVolume.of(request),
                                             body(request, DetachRequest.class));
                         });
+    }
+
+    private static void unexport(ClusterAdmin admin, Context request) {
+        Query query = Query.of(request);
+        if (query.isSet(Parameter.FORCE)) {
+            Exchange.endWithCaller();
+            admin.accessAdmin().evict(NamedVolume.of(request), query.text(Parameter.GATEWAY));
+        } else {
+            admin.accessAdmin()
+                    .removeExport(
+                            NamedVolume.of(request),
+                            query.text(Parameter.GATEWAY),
+                            query.patience());
+        }
     }
 
     private static void hosts(ApiRoutes routes) {

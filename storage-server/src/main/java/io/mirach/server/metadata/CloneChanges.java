@@ -7,6 +7,7 @@ import io.mirach.model.Origin;
 import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeLabels;
 import io.mirach.protocol.ErrorCode;
 import java.util.Comparator;
 import java.util.List;
@@ -24,7 +25,9 @@ final class CloneChanges {
             MetaState state, ClusterImage image, VolumeCommand.CloneVolume command) {
         Volume parent = image.volumes().get(command.parent());
         Optional<MetaTransition> refusal =
-                SnapshotChanges.notAvailable(state, parent, command.parent())
+                (parent != null && parent.keepsSnapshots()
+                                ? SnapshotChanges.notOpen(state, parent)
+                                : SnapshotChanges.notAvailable(state, parent, command.parent()))
                         .or(() -> RetentionChanges.notReady(state, parent, command.snapshot()));
         return refusal.orElseGet(() -> onSnapshot(state, image, command));
     }
@@ -64,7 +67,8 @@ final class CloneChanges {
                                 false,
                                 command.name(),
                                 command.sizeBytes().orElse(parent.sizeBytes()),
-                                command.createdAtMs()));
+                                command.createdAtMs(),
+                                command.settings()));
         return cloned.reply().code() == ErrorCode.OK
                 ? cloned
                 : MetaTransition.refuse(state, cloned.reply().code(), cloned.reply().detail());
@@ -85,6 +89,15 @@ final class CloneChanges {
                             + snapshot.sizeBytes()
                             + " bytes");
         }
+        Optional<CloneSettings> settings = command.settings();
+        VolumeLabels labels = labels(parent, settings.flatMap(CloneSettings::labels));
+        if (!labels.project().equals(parent.project()) && !image.hasProject(labels.project())) {
+            return ProjectChanges.noSuchProject(state, labels.project());
+        }
+        boolean flattens =
+                settings.flatMap(CloneSettings::maxAncestors)
+                        .filter(most -> isDeeper(image, parent, most))
+                        .isPresent();
         MetaState.Counters counters = state.counters();
         Volume clone;
         try {
@@ -102,11 +115,13 @@ final class CloneChanges {
                             List.of(),
                             Optional.empty(),
                             // A clone is no way around its parent's.
-                            parent.limits(),
+                            settings.flatMap(CloneSettings::limits)
+                                    .map(limits -> limits.applyTo(parent.limits()))
+                                    .orElse(parent.limits()),
                             Optional.empty(),
-                            Optional.of(new Origin(parent.id(), snapshot.id(), false)),
+                            Optional.of(new Origin(parent.id(), snapshot.id(), flattens)),
                             // Nor around its quota.
-                            Lifecycle.NEW.with(parent.lifecycle().labels()));
+                            Lifecycle.NEW.with(labels));
         } catch (IllegalArgumentException e) {
             return MetaTransition.refuse(state, ErrorCode.INVALID_ARGUMENT, e.getMessage());
         }
@@ -119,6 +134,28 @@ final class CloneChanges {
                                         clone))
                         : ImageEdit.put(image, clone);
         return MetaTransition.to(state, cloned, counters.afterVolume(), clone.id().value());
+    }
+
+    private static VolumeLabels labels(Volume parent, Optional<VolumeLabels> asked) {
+        return asked.map(
+                        labels ->
+                                labels.project().equals(VolumeLabels.DEFAULT_PROJECT)
+                                        ? new VolumeLabels(parent.project(), labels.tags())
+                                        : labels)
+                .orElse(parent.lifecycle().labels());
+    }
+
+    /** Whether a clone of it has more ancestors than that, once those being flattened are done. */
+    private static boolean isDeeper(ClusterImage image, Volume parent, int most) {
+        Optional<Volume> ancestor = Optional.of(parent);
+        for (int count = 0; count < most && ancestor.isPresent(); count++) {
+            ancestor =
+                    ancestor.get()
+                            .origin()
+                            .filter(origin -> !origin.flattens())
+                            .flatMap(origin -> image.volumes().find(origin.volume()));
+        }
+        return ancestor.isPresent();
     }
 
     /** HAS_CLONES if there are clones of a volume, or of one of its snapshots. */

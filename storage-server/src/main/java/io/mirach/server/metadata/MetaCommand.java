@@ -43,6 +43,10 @@ import io.mirach.model.ClusterImage;
     @JsonSubTypes.Type(value = VolumeCommand.VolumeResized.class, name = "volume-resized"),
     @JsonSubTypes.Type(value = VolumeCommand.VolumeOpened.class, name = "volume-opened"),
     @JsonSubTypes.Type(value = VolumeCommand.TrashVolume.class, name = "trash-volume"),
+    @JsonSubTypes.Type(
+            value = VolumeCommand.TrashVolumeKeepingSnapshots.class,
+            name = "trash-volume-keeping-snapshots"),
+    @JsonSubTypes.Type(value = AboutVolume.class, name = "about-volume"),
     @JsonSubTypes.Type(value = VolumeCommand.RestoreVolume.class, name = "restore-volume"),
     @JsonSubTypes.Type(value = VolumeCommand.PurgeVolume.class, name = "purge-volume"),
     @JsonSubTypes.Type(value = VolumeCommand.DeleteVolume.class, name = "delete-volume"),
@@ -122,6 +126,7 @@ public sealed interface MetaCommand
         permits NodeCommand,
                 DiskCommand,
                 AllOf,
+                AboutVolume,
                 GroupCommand,
                 VolumeCommand,
                 SnapshotCommand,

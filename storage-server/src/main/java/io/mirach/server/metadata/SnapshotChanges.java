@@ -215,6 +215,10 @@ final class SnapshotChanges {
         if (volume == null || !volume.exists()) {
             return Optional.of(VolumeChanges.noSuchVolume(state, id));
         }
+        return notOpen(state, volume);
+    }
+
+    static Optional<MetaTransition> notOpen(MetaState state, Volume volume) {
         return volume.state() == Volume.State.CREATING
                 ? Optional.of(
                         MetaTransition.refuse(

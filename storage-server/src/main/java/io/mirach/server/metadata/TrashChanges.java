@@ -32,6 +32,29 @@ final class TrashChanges {
         return put(state, image, volume.with(volume.lifecycle().with(Optional.of(trashed))));
     }
 
+    static MetaTransition trashKeepingSnapshots(
+            MetaState state,
+            ClusterImage image,
+            VolumeCommand.TrashVolumeKeepingSnapshots command) {
+        Volume volume = image.volumes().get(command.volume());
+        if (volume == null) {
+            return VolumeChanges.noSuchVolume(state, command.volume());
+        }
+        if (!volume.exists()) {
+            return MetaTransition.unchanged(state);
+        }
+        Trashed trashed = new Trashed(command.atMs(), command.atMs() + command.keepMs(), true);
+        return VolumeChanges.inUse(state, image, volume)
+                .or(() -> SnapshotChanges.refusalWhileTakenInSet(state, volume))
+                .orElseGet(
+                        () ->
+                                put(
+                                        state,
+                                        image,
+                                        volume.with(
+                                                volume.lifecycle().with(Optional.of(trashed)))));
+    }
+
     static MetaTransition restore(
             MetaState state, ClusterImage image, VolumeCommand.RestoreVolume command) {
         Volume volume = image.volumes().get(command.volume());
@@ -72,6 +95,13 @@ final class TrashChanges {
                                 .trashed()
                                 .filter(trashed -> trashed.atMs() == command.trashedAtMs())
                                 .isPresent();
+        if (meant && volume.keepsSnapshots()) {
+            return MetaTransition.refuse(
+                    state,
+                    ErrorCode.HAS_SNAPSHOTS,
+                    "volume " + volume.name() + " was deleted so that its snapshots stay",
+                    "delete those first; see 'mirach snapshot ls'");
+        }
         // Only a deferred deletion brings a volume with clones here.
         return meant
                 ? CloneChanges.cloned(state, image, volume, Optional.empty())

@@ -49,7 +49,9 @@ final class VolumeChanges {
                             command.strictReads(),
                             List.of(),
                             Optional.empty(),
-                            IoLimits.NONE,
+                            command.limits()
+                                    .map(limits -> limits.applyTo(IoLimits.NONE))
+                                    .orElse(IoLimits.NONE),
                             Optional.empty(),
                             Optional.empty(),
                             Lifecycle.NEW.with(command.labels()));

@@ -1,5 +1,6 @@
 package io.mirach.server.metadata;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.IoLimitsChange;
@@ -23,11 +24,32 @@ public sealed interface VolumeCommand extends MetaCommand {
             List<PlacementGroupId> slots,
             long createdAtMs,
             boolean strictReads,
-            VolumeLabels labels)
+            VolumeLabels labels,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<IoLimitsChange> limits)
             implements VolumeCommand {
         public CreateVolume {
             // Absent from what releases without labels have logged.
             labels = labels == null ? VolumeLabels.NONE : labels;
+        }
+
+        /** Without limits. */
+        public CreateVolume(
+                String name,
+                long sizeBytes,
+                int extentBytes,
+                List<PlacementGroupId> slots,
+                long createdAtMs,
+                boolean strictReads,
+                VolumeLabels labels) {
+            this(
+                    name,
+                    sizeBytes,
+                    extentBytes,
+                    slots,
+                    createdAtMs,
+                    strictReads,
+                    labels,
+                    Optional.empty());
         }
 
         /** Without labels. */
@@ -39,6 +61,11 @@ public sealed interface VolumeCommand extends MetaCommand {
                 long createdAtMs,
                 boolean strictReads) {
             this(name, sizeBytes, extentBytes, slots, createdAtMs, strictReads, VolumeLabels.NONE);
+        }
+
+        @Override
+        public int level() {
+            return limits.isPresent() ? ClusterLevel.PLATFORMS : 0;
         }
 
         @Override
@@ -191,6 +218,21 @@ public sealed interface VolumeCommand extends MetaCommand {
         }
     }
 
+    /** The same, and its snapshots stay in use. It stays in the trash until they are deleted. */
+    record TrashVolumeKeepingSnapshots(VolumeId volume, long atMs, long keepMs)
+            implements VolumeCommand {
+        @Override
+        public int level() {
+            return ClusterLevel.PLATFORMS;
+        }
+
+        @Override
+        public MetaTransition apply(MetaState state, ClusterImage image) {
+            return ProjectChanges.withinQuota(
+                    state, TrashChanges.trashKeepingSnapshots(state, image, this));
+        }
+    }
+
     /** Refused while it is in use: NBD clients that connect anew ask for the name. */
     record RenameVolume(VolumeId volume, String name) implements VolumeCommand {
         @Override
@@ -252,8 +294,25 @@ public sealed interface VolumeCommand extends MetaCommand {
             boolean dropSnapshot,
             String name,
             long sizeBytes,
-            long createdAtMs)
+            long createdAtMs,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<CloneSettings> settings)
             implements VolumeCommand {
+        /** With its parent's settings. */
+        public CloneVolume(
+                VolumeId parent,
+                long snapshot,
+                boolean dropSnapshot,
+                String name,
+                long sizeBytes,
+                long createdAtMs) {
+            this(parent, snapshot, dropSnapshot, name, sizeBytes, createdAtMs, Optional.empty());
+        }
+
+        @Override
+        public int level() {
+            return settings.isPresent() ? ClusterLevel.PLATFORMS : 0;
+        }
+
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return ProjectChanges.withinQuota(state, CloneChanges.create(state, image, this));
@@ -272,8 +331,19 @@ public sealed interface VolumeCommand extends MetaCommand {
             Optional<Recent> recent,
             String name,
             Optional<Long> sizeBytes,
-            long createdAtMs)
+            long createdAtMs,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<CloneSettings> settings)
             implements VolumeCommand {
+        /** With its parent's settings. */
+        public CloneHead(
+                VolumeId parent,
+                Optional<Recent> recent,
+                String name,
+                Optional<Long> sizeBytes,
+                long createdAtMs) {
+            this(parent, recent, name, sizeBytes, createdAtMs, Optional.empty());
+        }
+
         /**
          * The snapshots that hold all that was written before the request.
          *

@@ -31,6 +31,7 @@ public final class Upkeep {
                     .schedule()
                     .ifPresent(s -> follow(s, image, volume, nowMs, expires, steps));
         } else if (isOver(volume.lifecycle().trashed().orElseThrow(), nowMs, expires)
+                && !volume.keepsSnapshots()
                 && image.clonesOf(volume.id()).findAny().isEmpty()) {
             steps.add(new VolumeStep.PurgeVolume(volume));
         }

@@ -18,9 +18,6 @@ import io.mirach.server.metadata.MetaFixtures;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,7 +26,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -41,8 +37,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Platforms call the API at once and again, at any node. */
 class RepeatedCallsIT {
     private static final Duration SOON = Duration.ofSeconds(60);
-    private static final HttpClient HTTP = HttpClient.newHttpClient();
-    private static final AtomicInteger CALLS = new AtomicInteger();
 
     @TempDir static Path folder;
     private static InProcessCluster cluster;
@@ -61,33 +55,17 @@ class RepeatedCallsIT {
         assertThat(cluster.failures).isEmpty();
     }
 
-    /**
-     * @param line method, path below {@code /v1/}, and a body with apostrophes for quotes
-     */
     private static CompletableFuture<HttpResponse<String>> send(String line, String... headers) {
-        String[] words = (line + " ").split(" ", 3);
-        String node = cluster.httpAddresses().get(CALLS.incrementAndGet() % 3);
-        HttpRequest.Builder request =
-                HttpRequest.newBuilder(URI.create("http://" + node + "/v1/" + words[1]))
-                        .method(
-                                words[0],
-                                HttpRequest.BodyPublishers.ofString(words[2].replace('\'', '"')));
-        if (headers.length > 0) {
-            request.headers(headers);
-        }
-        return HTTP.sendAsync(request.build(), HttpResponse.BodyHandlers.ofString());
+        return new ApiCalls(cluster).send(line, headers);
     }
 
-    /** Returns the answer's entity tag. As the manual advises, it repeats a request after 503. */
+    /** Returns the answer's entity tag. */
     private static String call(int status, String line, String... headers) {
-        HttpResponse<String> answer =
-                await().atMost(SOON)
-                        .pollDelay(Duration.ZERO)
-                        .until(
-                                () -> send(line, headers).join(),
-                                given -> given.statusCode() != 503);
-        assertThat(answer.statusCode()).as("%s: %s", line, answer.body()).isEqualTo(status);
-        return answer.headers().firstValue("ETag").orElse("");
+        return new ApiCalls(cluster)
+                .call(status, line, headers)
+                .headers()
+                .firstValue("ETag")
+                .orElse("");
     }
 
     private static String create(String volume) {

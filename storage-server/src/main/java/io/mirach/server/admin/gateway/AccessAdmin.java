@@ -30,6 +30,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * The admin API's part about who may use a volume: exports and attachments, on the meta leader.
@@ -40,6 +41,7 @@ public final class AccessAdmin {
     private static final long GIVE_BACK_MS = 2_000;
     private static final long LEADS_STILL_MS = 500;
     static final Duration FENCE_TIMEOUT = Duration.ofSeconds(55);
+    private static final String BY_FORCE = "an operator detached it by force";
 
     private final MetaLeader leader;
     private final GatewayAdmin gatewayAdmin;
@@ -242,6 +244,43 @@ public final class AccessAdmin {
                                 .noneMatch(left -> left.isOf(meant.orElse(left.gateway()))));
     }
 
+    /**
+     * Withdraws a gateway's order and fences it. It may be repeated.
+     *
+     * @param gateway may be left out if there is only one
+     */
+    public void evict(NamedVolume named, Optional<String> gateway) {
+        ClusterImage image = leader.readyImage();
+        VolumeAccess access = image.accessTo(named.in(image).id());
+        List<String> users =
+                Stream.concat(
+                                access.exports().stream().map(Export::gateway),
+                                access.attachments().stream()
+                                        .filter(a -> a.nqn().isEmpty())
+                                        .map(Attachment::gateway))
+                        .distinct()
+                        .toList();
+        if (gateway.filter(
+                        name ->
+                                !access.gateways().contains(name)
+                                        && !image.gateways().containsKey(name))
+                .isPresent()) {
+            throw new MirachException(
+                            ErrorCode.NO_SUCH_GATEWAY,
+                            "no gateway is named '" + gateway.get() + "'")
+                    .withRemedy("mirach gateway ls");
+        }
+        if (gateway.map(users::contains).orElse(!users.isEmpty())) {
+            MetaLeader.join(
+                    service.revoke(
+                            leader::order,
+                            access.volume(),
+                            gateway.orElseGet(() -> only(named.name(), users)),
+                            BY_FORCE),
+                    MetaLeader.CHANGE_TIMEOUT_MS);
+        }
+    }
+
     private static String only(String volume, List<String> gateways) {
         if (gateways.size() == 1) {
             return gateways.get(0);
@@ -305,11 +344,7 @@ public final class AccessAdmin {
         }
         MetaLeader.join(
                 request.force()
-                        ? service.revoke(
-                                leader::order,
-                                volume.id(),
-                                attachment.gateway(),
-                                "an operator detached it by force")
+                        ? service.revoke(leader::order, volume.id(), attachment.gateway(), BY_FORCE)
                         : service.release(leader::order, volume.id(), attachment.epoch()),
                 MetaLeader.CHANGE_TIMEOUT_MS);
     }

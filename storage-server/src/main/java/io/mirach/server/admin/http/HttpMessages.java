@@ -92,6 +92,13 @@ public final class HttpMessages {
         return RequestBody.read(Exchange.current().body(), type);
     }
 
+    /** None is as good as {@code {}}. Not for a request that can destroy data. */
+    public static <T> T optionalBody(Context request, Class<T> type) {
+        return Exchange.current().body().length == 0
+                ? RequestBody.read(new byte[] {'{', '}'}, type)
+                : body(request, type);
+    }
+
     /** Of a route that anybody may call. It is short, and so takes none of the shared memory. */
     public static <T> T strangersBody(Context request, Class<T> type) {
         long length = request.req().getContentLengthLong();

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What makes a repeated creation the first one.
+ * What makes a repeated request the first one.
  *
  * @param request a digest of path and body, however the JSON was spelt
  */
@@ -21,7 +21,7 @@ public record IdempotencyKey(String key, String request) {
     public static final String HEADER = "Idempotency-Key";
 
     /**
-     * @param body as it was read from the request
+     * @param body as it was read from the request; of one without, what its query asks for
      */
     public static Optional<IdempotencyKey> of(Context request, Object body) {
         if (!Exchange.current().route().input().repeatable()) {

@@ -92,7 +92,10 @@ public final class Paging {
             request.header(
                     HEADER,
                     "<"
-                            + Routes.page(request.path(), most, last.name() + ":" + last.number())
+                            + Routes.page(
+                                    request.path() + Query.of(request).encodedFilters(),
+                                    most,
+                                    last.name() + ":" + last.number())
                             + ">; rel=\"next\"");
         }
         return page.stream().limit(most);

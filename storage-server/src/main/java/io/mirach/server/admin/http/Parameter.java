@@ -25,11 +25,15 @@ public enum Parameter {
     GATEWAY(Type.TEXT, 0),
     /** Only volumes of this health: OK, WARN or ERROR. */
     HEALTH(Type.TEXT, 0),
-    /** The volume's id, if several in the trash had that name. */
+    /** Only the one with this id. */
     ID(Type.NUMBER, 0),
+    /** Its snapshots outlive it, under their paths. Clones do not hinder it. */
+    KEEP_SNAPSHOTS(Type.BOOLEAN, ClusterLevel.PLATFORMS),
     // An older node that passes a page on drops its link, and the list would seem to end there.
     /** The length of a page, from 1 to 10,000. Without it the whole list comes. */
     LIMIT(Type.NUMBER, ClusterLevel.MAP_IN_PARTS),
+    /** Only those of this name. */
+    NAME(Type.TEXT, 0),
     /** Delete it for good, without the trash. */
     NOW(Type.BOOLEAN, 0),
     /** Where to go on, in bytes. */

@@ -207,6 +207,30 @@ public final class Query {
 
     /** With its question mark, spelt so that a leader of any release reads the same. */
     String encoded() {
+        return encoded(pairs);
+    }
+
+    /** The same of what the route takes beside pages, which the next page needs too. */
+    String encodedFilters() {
+        return encoded(
+                pairs.stream()
+                        .filter(
+                                pair ->
+                                        declared.stream()
+                                                .anyMatch(
+                                                        parameter ->
+                                                                parameter != Parameter.LIMIT
+                                                                        && parameter
+                                                                                != Parameter.AFTER
+                                                                        && parameter
+                                                                                .word()
+                                                                                .equals(
+                                                                                        pair
+                                                                                                .name())))
+                        .toList());
+    }
+
+    private static String encoded(List<Pair> pairs) {
         return pairs.stream()
                 .map(
                         pair ->

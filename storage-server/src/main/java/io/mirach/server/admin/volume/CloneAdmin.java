@@ -20,6 +20,7 @@ import io.mirach.server.admin.http.IdempotencyKey;
 import io.mirach.server.admin.http.IfMatch;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.cluster.BlockQueries;
+import io.mirach.server.metadata.CloneSettings;
 import io.mirach.server.metadata.Cuts;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaReply;
@@ -39,6 +40,9 @@ import org.slf4j.LoggerFactory;
 public final class CloneAdmin {
     private static final Logger LOG = LoggerFactory.getLogger(CloneAdmin.class);
     private static final long CHANGES_TIMEOUT_MS = 2_000;
+
+    // A read may pass each of them, and each deleted one stays for its descendants.
+    private static final int MAX_ANCESTORS = 8;
 
     private final MetaLeader leader;
     private final Creations creations;
@@ -81,7 +85,13 @@ public final class CloneAdmin {
     private long create(
             NamedVolume named, CloneRequest request, Function<MetaCommand, MetaReply> log) {
         ClusterImage image = leader.readyImage();
-        Volume parent = named.in(image);
+        Volume parent =
+                request.snapshot()
+                        .map(snapshot -> SnapshotHolders.parent(image, named, snapshot))
+                        .orElseGet(() -> named.in(image));
+        if (settings(request).isPresent()) {
+            leader.requireLevel(ClusterLevel.PLATFORMS, "a clone with settings of its own");
+        }
         if (image.volumeNamed(request.name()).isPresent()) {
             throw new MirachException(
                     ErrorCode.VOLUME_EXISTS, "there is a volume '" + request.name() + "' already");
@@ -101,6 +111,17 @@ public final class CloneAdmin {
                 .orElseGet(() -> createFromHead(parent, request, log));
     }
 
+    private Optional<CloneSettings> settings(CloneRequest request) {
+        volumeAdmin.requireRightTo(request.limits());
+        return request.labels().isEmpty() && request.limits().isEmpty() && !request.flattenDeep()
+                ? Optional.empty()
+                : Optional.of(
+                        new CloneSettings(
+                                request.labels().map(volumeAdmin::inOwnProject),
+                                request.limits(),
+                                Optional.of(MAX_ANCESTORS).filter(most -> request.flattenDeep())));
+    }
+
     /** A clone reads from a snapshot; one that nobody asked for leaves with the clone. */
     private long createFromHead(
             Volume parent, CloneRequest request, Function<MetaCommand, MetaReply> log) {
@@ -117,7 +138,8 @@ public final class CloneAdmin {
                                                 recent(parent.id(), afterRefusal),
                                                 request.name(),
                                                 request.sizeBytes(),
-                                                clock.millis()))
+                                                clock.millis(),
+                                                settings(request)))
                                 .id());
     }
 
@@ -206,7 +228,8 @@ public final class CloneAdmin {
                 dropSnapshot,
                 request.name(),
                 request.sizeBytes().orElse(snapshotBytes),
-                clock.millis());
+                clock.millis(),
+                settings(request));
     }
 
     /** Returns at once: the copying goes on by itself. */

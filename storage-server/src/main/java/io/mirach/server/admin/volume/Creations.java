@@ -1,10 +1,12 @@
 package io.mirach.server.admin.volume;
 
 import io.mirach.model.ClusterLevel;
+import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.admin.http.IdempotencyKey;
 import io.mirach.server.admin.leader.MetaLeader;
+import io.mirach.server.metadata.AboutVolume;
 import io.mirach.server.metadata.CreateOnce;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaReply;
@@ -13,10 +15,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
- * Creates volumes and snapshots once for each idempotency key, on the meta leader. Blocks.
- * Thread-safe.
+ * Creates and changes volumes and snapshots once for each idempotency key, on the meta leader.
+ * Blocks. Thread-safe.
  */
 public final class Creations {
     private static final int RECEIPTS_KEPT = 10_000;
@@ -49,7 +52,27 @@ public final class Creations {
     Made once(Optional<IdempotencyKey> key, Receipt.Kind kind, Creation creation) {
         return key.isEmpty()
                 ? new Made(creation.make(leader::change), Optional.empty())
-                : inTurn(ofCaller(key.get()), kind, creation);
+                : inTurn(ofCaller(key.get()), Optional.of(kind), creation);
+    }
+
+    /**
+     * Changes a volume, unless a request under the same key has. Below level 4 keys have no effect.
+     *
+     * @param change checks the request
+     */
+    VolumeId changeOnce(Optional<IdempotencyKey> key, Supplier<AboutVolume> change) {
+        leader.awaitReady();
+        if (key.isPresent() && leader.level().inForce() >= ClusterLevel.PLATFORMS) {
+            return new VolumeId(
+                    inTurn(
+                                    ofCaller(key.get()),
+                                    Optional.empty(),
+                                    log -> log.apply(change.get()).id())
+                            .id());
+        }
+        AboutVolume checked = change.get();
+        leader.change(checked.change());
+        return checked.volume();
     }
 
     private IdempotencyKey ofCaller(IdempotencyKey key) {
@@ -86,7 +109,7 @@ public final class Creations {
     }
 
     /** A repetition waits for the first request, whose half-done work would fail its checks. */
-    private Made inTurn(IdempotencyKey key, Receipt.Kind kind, Creation creation) {
+    private Made inTurn(IdempotencyKey key, Optional<Receipt.Kind> kind, Creation creation) {
         CompletableFuture<Void> turn = new CompletableFuture<>();
         CompletableFuture<Void> before = underWay.put(key.key(), turn);
         try {
@@ -99,7 +122,7 @@ public final class Creations {
                         receipt.get().answer(key.request()).orThrowUnlogged().id(),
                         Optional.of(key.key()));
             }
-            Optional<Receipt.Kind> noted = Optional.of(kind).filter(any -> abortFreesKey());
+            Optional<Receipt.Kind> noted = kind.filter(any -> abortFreesKey());
             long id =
                     creation.make(
                             command ->

@@ -13,6 +13,7 @@ import io.mirach.model.BlockRange;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.Protection;
+import io.mirach.model.Sealing;
 import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotName;
 import io.mirach.model.Volume;
@@ -26,6 +27,7 @@ import io.mirach.server.admin.http.Paging;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.cluster.BlockQueries;
 import io.mirach.server.cluster.ClusterService;
+import io.mirach.server.metadata.AboutVolume;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.Receipt;
 import io.mirach.server.metadata.SnapshotCommand;
@@ -34,8 +36,10 @@ import io.mirach.server.time.ClusterClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -63,18 +67,31 @@ public final class SnapshotAdmin {
         this.clock = clock;
     }
 
-    public Stream<SnapshotView> all(Paging paging) {
+    /** With those that have outlived their volumes, which may share a name. */
+    public Stream<SnapshotView> all(Paging paging, Predicate<Snapshot> wanted) {
         ClusterImage image = leader.readyImage();
         return page(
                 paging,
                 paging.volumes(image)
-                        .filter(Volume::exists)
-                        .flatMap(volume -> views(image, volume)));
+                        .map(Volume::name)
+                        .distinct()
+                        .flatMap(
+                                name ->
+                                        image.volumes()
+                                                .named(name)
+                                                .filter(
+                                                        volume ->
+                                                                volume.exists()
+                                                                        || volume.keepsSnapshots())
+                                                .flatMap(volume -> views(image, volume, wanted))
+                                                .sorted(
+                                                        Comparator.comparingLong(
+                                                                SnapshotView::id))));
     }
 
     public List<SnapshotView> of(NamedVolume named, Paging paging) {
         ClusterImage image = leader.readyImage();
-        return page(paging, views(image, named.in(image))).toList();
+        return page(paging, views(image, named.in(image), any -> true)).toList();
     }
 
     private static Stream<SnapshotView> page(Paging paging, Stream<SnapshotView> all) {
@@ -83,7 +100,7 @@ public final class SnapshotAdmin {
 
     public SnapshotView one(SnapshotName name, IfMatch guard) {
         ClusterImage image = leader.readyImage();
-        Volume volume = ClusterService.requireVolume(image, name.volume());
+        Volume volume = SnapshotHolders.of(image, name, guard);
         return view(image, volume, require(volume, name, guard));
     }
 
@@ -159,9 +176,11 @@ public final class SnapshotAdmin {
                                         .withRemedy("mirach snapshot ls " + name.volume()));
     }
 
-    private static Stream<SnapshotView> views(ClusterImage image, Volume volume) {
+    private static Stream<SnapshotView> views(
+            ClusterImage image, Volume volume, Predicate<Snapshot> wanted) {
         return volume.snapshots().stream()
                 .filter(Snapshot::visible)
+                .filter(wanted)
                 .map(snapshot -> view(image, volume, snapshot));
     }
 
@@ -183,7 +202,8 @@ public final class SnapshotAdmin {
                 snapshot.scheduled(),
                 snapshot.digest(),
                 snapshot.set(),
-                snapshot.digestConfirmed().isPresent());
+                snapshot.digestConfirmed().isPresent(),
+                !volume.exists());
     }
 
     public SnapshotView recordDigest(
@@ -332,19 +352,26 @@ public final class SnapshotAdmin {
     }
 
     /** Its name is free once this returns; the space comes back by and by. */
-    public void delete(SnapshotName name, IfMatch guard, boolean deferred) {
-        Volume volume = ClusterService.requireVolume(leader.readyImage(), name.volume());
-        Snapshot snapshot = require(volume, name, guard);
-        long nowMs = clock.time().toUnlock(List.of(snapshot));
-        leader.change(
-                deferred
-                        ? new SnapshotCommand.DeleteSnapshotDeferred(
-                                volume.id(), snapshot.id(), nowMs)
-                        : new SnapshotCommand.DeleteSnapshot(volume.id(), snapshot.id(), nowMs));
+    public void delete(
+            SnapshotName name, IfMatch guard, boolean deferred, Optional<IdempotencyKey> key) {
+        creations.changeOnce(
+                key,
+                () -> {
+                    Volume volume = SnapshotHolders.of(leader.readyImage(), name, guard);
+                    Snapshot snapshot = require(volume, name, guard);
+                    long nowMs = clock.time().toUnlock(List.of(snapshot));
+                    return new AboutVolume(
+                            volume.id(),
+                            deferred
+                                    ? new SnapshotCommand.DeleteSnapshotDeferred(
+                                            volume.id(), snapshot.id(), nowMs)
+                                    : new SnapshotCommand.DeleteSnapshot(
+                                            volume.id(), snapshot.id(), nowMs));
+                });
     }
 
     public SnapshotView protect(SnapshotName name, IfMatch guard, ProtectSnapshotRequest request) {
-        Volume volume = ClusterService.requireVolume(leader.readyImage(), name.volume());
+        Volume volume = SnapshotHolders.of(leader.readyImage(), name, guard);
         Snapshot snapshot = require(volume, name, guard);
         AgreedTime time = clock.time();
         if (request.forMs().isPresent()) {
@@ -391,24 +418,36 @@ public final class SnapshotAdmin {
     }
 
     /** Returns once the placement groups have followed; if that takes long, they will. */
-    public VolumeView rollBack(SnapshotName name, IfMatch guard, RollbackRequest request) {
-        Volume volume = ClusterService.requireVolume(leader.readyImage(), name.volume());
-        long before =
-                leader.change(
-                                new SnapshotCommand.RollBack(
-                                        volume.id(),
-                                        require(volume, name, guard).id(),
-                                        request.keepAs(),
-                                        clock.millis()))
-                        .id();
+    public VolumeView rollBack(
+            SnapshotName name,
+            IfMatch guard,
+            RollbackRequest request,
+            Optional<IdempotencyKey> key) {
+        VolumeId id =
+                creations.changeOnce(
+                        key,
+                        () -> {
+                            Volume volume =
+                                    ClusterService.requireVolume(
+                                            leader.readyImage(), name.volume());
+                            return new AboutVolume(
+                                    volume.id(),
+                                    new SnapshotCommand.RollBack(
+                                            volume.id(),
+                                            require(volume, name, guard).id(),
+                                            request.keepAs(),
+                                            clock.millis()));
+                        });
+        // Only a rollback's new head has another base than the old head.
         ClusterImage image =
                 leader.settled(
                         current ->
-                                Optional.ofNullable(current.volumes().get(volume.id()))
+                                current.volumes()
+                                        .find(id)
                                         .flatMap(Volume::sealing)
-                                        .filter(sealing -> sealing.snapshot() == before)
+                                        .flatMap(Sealing::base)
                                         .isEmpty());
-        return VolumeAdmin.view(leader, image, volume.id());
+        return VolumeAdmin.view(leader, image, id);
     }
 
     private static boolean isBeingTaken(ClusterImage image, VolumeId id, long snapshot) {

@@ -81,7 +81,15 @@ public final class TrashAdmin {
 
     public VolumeView restore(NamedVolume named, RestoreRequest request) {
         String name = named.name();
-        VolumeId id = find(named, request.id()).id();
+        Volume volume = find(named, request.id());
+        if (trashed(volume).keepMs() == 0) {
+            throw new MirachException(
+                    ErrorCode.CONFLICT,
+                    "volume "
+                            + name
+                            + " was deleted for good; it only waits for its clones or snapshots to go");
+        }
+        VolumeId id = volume.id();
         leader.change(new VolumeCommand.RestoreVolume(id, request.as().orElse(name)));
         ClusterImage image = leader.readyImage();
         return leader.reports(image)
@@ -98,16 +106,17 @@ public final class TrashAdmin {
         leader.settled(image -> !image.volumes().containsKey(volume.id()));
     }
 
-    /** Deletes all that is in it for good, but for what clones outside of it read from. */
+    /** Deletes all that is in it for good, but for what clones and kept snapshots need. */
     public void empty() {
         // Clones are newer than their parents, and go first.
         for (Volume volume :
                 in(leader.readyImage()).stream()
                         .sorted(Comparator.comparing(Volume::id).reversed())
                         .toList()) {
-            if (leader.image()
-                    .clonesOf(volume.id())
-                    .allMatch(clone -> clone.state() == Volume.State.DELETING)) {
+            if (!volume.keepsSnapshots()
+                    && leader.image()
+                            .clonesOf(volume.id())
+                            .allMatch(clone -> clone.state() == Volume.State.DELETING)) {
                 leader.change(new VolumeCommand.PurgeVolume(volume.id(), trashed(volume).atMs()));
             }
         }

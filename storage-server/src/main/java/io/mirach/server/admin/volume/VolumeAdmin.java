@@ -8,6 +8,7 @@ import io.mirach.admin.VolumeSettings;
 import io.mirach.admin.VolumeView;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.IoLimitsChange;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeLabels;
@@ -20,6 +21,7 @@ import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.admin.leader.Outlook;
 import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.cluster.StoredBytesSurvey;
+import io.mirach.server.metadata.AboutVolume;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.Receipt;
 import io.mirach.server.metadata.VolumeCommand;
@@ -31,6 +33,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /** The admin API's part about volumes, on the meta leader. Blocks. Thread-safe. */
 public final class VolumeAdmin {
@@ -56,12 +59,13 @@ public final class VolumeAdmin {
         this.clock = clock;
     }
 
-    public List<VolumeView> all(Paging paging) {
+    public List<VolumeView> all(Paging paging, Predicate<Volume> wanted) {
         ClusterImage image = leader.readyImage();
         List<Volume> volumes =
                 paging.of(
                                 paging.volumes(image)
-                                        .filter(volume -> volume.lifecycle().trashed().isEmpty()),
+                                        .filter(volume -> volume.lifecycle().trashed().isEmpty())
+                                        .filter(wanted),
                                 Paging.Cursor::of)
                         .toList();
         return leader.reports(image).volumes(volumes, stored(image, volumes));
@@ -84,6 +88,7 @@ public final class VolumeAdmin {
     }
 
     private MetaCommand creation(CreateVolumeRequest request) {
+        requireRightTo(request.limits());
         leader.awaitReady();
         // Names are unique in the whole cluster.
         ClusterImage before = leader.wholeImage();
@@ -99,10 +104,19 @@ public final class VolumeAdmin {
                         before, group -> observations.unledMs(group.raftGroupId())),
                 clock.millis(),
                 request.strictReads(),
-                inOwnProject(request.labels()));
+                inOwnProject(request.labels()),
+                request.limits());
     }
 
-    private VolumeLabels inOwnProject(VolumeLabels asked) {
+    void requireRightTo(Optional<IoLimitsChange> limits) {
+        if (limits.isPresent() && !leader.caller().may(Permission.LIMIT)) {
+            throw new MirachException(
+                    ErrorCode.FORBIDDEN,
+                    "I/O limits are set by the cluster's operators, and by platforms");
+        }
+    }
+
+    VolumeLabels inOwnProject(VolumeLabels asked) {
         String own = leader.caller().tenant().orElse(asked.project());
         if (!asked.project().equals(VolumeLabels.DEFAULT_PROJECT)) {
             requireOwnProject(asked.project());
@@ -142,10 +156,7 @@ public final class VolumeAdmin {
     public VolumeView change(NamedVolume named, VolumeSettings settings) {
         VolumeId id = named.in(leader.readyImage()).id();
         settings.labels().flatMap(VolumeLabels.Change::project).ifPresent(this::requireOwnProject);
-        if (settings.limits().isPresent() && !leader.caller().may(Permission.MAINTAIN)) {
-            throw new MirachException(
-                    ErrorCode.FORBIDDEN, "I/O limits are set by the cluster's operators");
-        }
+        requireRightTo(settings.limits());
         List<MetaCommand> changes = new ArrayList<>();
         // First the one that can be refused: below level 4 they are logged one by one.
         settings.labels().ifPresent(labels -> changes.add(new VolumeCommand.SetLabels(id, labels)));
@@ -175,22 +186,17 @@ public final class VolumeAdmin {
         return leader.reports(image).volume(volume, Map.of());
     }
 
-    public VolumeView rename(NamedVolume named, RenameRequest request) {
-        VolumeId id = named.in(leader.readyImage()).id();
-        leader.change(new VolumeCommand.RenameVolume(id, request.name()));
-        return view(leader, leader.image(), id);
-    }
-
-    /** As {@link #delete}, but a volume with clones waits in the trash until they are gone. */
-    public void deleteDeferred(NamedVolume named, boolean now, boolean withSnapshots) {
-        Volume volume = named.in(leader.readyImage());
-        AgreedTime time = clock.time();
-        leader.change(
-                new VolumeCommand.TrashVolumeDeferred(
-                        volume.id(),
-                        withSnapshots,
-                        time.toUnlock(volume.snapshots()),
-                        now ? 0 : time.atLeast(outlook.trashKeepMs())));
+    public VolumeView rename(
+            NamedVolume named, RenameRequest request, Optional<IdempotencyKey> key) {
+        VolumeId renamed =
+                creations.changeOnce(
+                        key,
+                        () -> {
+                            VolumeId id = named.in(leader.readyImage()).id();
+                            return new AboutVolume(
+                                    id, new VolumeCommand.RenameVolume(id, request.name()));
+                        });
+        return view(leader, leader.image(), renamed);
     }
 
     public VolumeView schedule(NamedVolume named, ScheduleRequest request) {
@@ -216,23 +222,59 @@ public final class VolumeAdmin {
     }
 
     /**
+     * How a volume is deleted.
+     *
+     * @param now without a way back
+     * @param deferred one with clones waits in the trash until they are gone
+     * @param keepSnapshots the same, and for its snapshots too
+     */
+    public record Deletion(
+            boolean now, boolean withSnapshots, boolean deferred, boolean keepSnapshots) {
+        public Deletion {
+            if (withSnapshots && keepSnapshots) {
+                throw new MirachException(
+                        ErrorCode.INVALID_ARGUMENT, "snapshots are either deleted or kept");
+            }
+        }
+    }
+
+    /**
      * To the trash, unless there is none. Else returns once its blocks are gone, or are sure to go.
      */
-    public void delete(NamedVolume named, boolean now, boolean withSnapshots) {
-        Volume volume = named.in(leader.readyImage());
+    public void delete(NamedVolume named, Deletion how, Optional<IdempotencyKey> key) {
+        VolumeId id =
+                creations.changeOnce(
+                        key,
+                        () -> {
+                            Volume volume = named.in(leader.readyImage());
+                            return new AboutVolume(volume.id(), deletion(volume, how));
+                        });
+        if (!how.deferred() && !how.keepSnapshots() && skipsTrash(how)) {
+            leader.settled(image -> !image.volumes().containsKey(id));
+        }
+    }
+
+    private boolean skipsTrash(Deletion how) {
+        return how.now() || outlook.trashKeepMs() == 0;
+    }
+
+    private MetaCommand deletion(Volume volume, Deletion how) {
         VolumeId id = volume.id();
         AgreedTime time = clock.time();
-        long nowMs = time.toUnlock(volume.snapshots());
-        if (!now && outlook.trashKeepMs() > 0) {
-            leader.change(
-                    new VolumeCommand.TrashVolume(
-                            id, withSnapshots, nowMs, time.atLeast(outlook.trashKeepMs())));
-            return;
+        long keepMs = how.now() ? 0 : time.atLeast(outlook.trashKeepMs());
+        if (how.keepSnapshots()) {
+            return new VolumeCommand.TrashVolumeKeepingSnapshots(
+                    id, time.toUnlock(List.of()), keepMs);
         }
-        leader.change(
-                withSnapshots
-                        ? new VolumeCommand.DeleteVolumeAndSnapshots(id, nowMs)
-                        : new VolumeCommand.DeleteVolume(id));
-        leader.settled(image -> !image.volumes().containsKey(id));
+        long nowMs = time.toUnlock(volume.snapshots());
+        if (how.deferred()) {
+            return new VolumeCommand.TrashVolumeDeferred(id, how.withSnapshots(), nowMs, keepMs);
+        }
+        if (!skipsTrash(how)) {
+            return new VolumeCommand.TrashVolume(id, how.withSnapshots(), nowMs, keepMs);
+        }
+        return how.withSnapshots()
+                ? new VolumeCommand.DeleteVolumeAndSnapshots(id, nowMs)
+                : new VolumeCommand.DeleteVolume(id);
     }
 }

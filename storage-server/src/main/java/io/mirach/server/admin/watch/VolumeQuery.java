@@ -8,7 +8,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
@@ -28,7 +27,7 @@ public final class VolumeQuery {
     private final Words words;
     private final Optional<String> project;
     // Each is a key, or a key and a value.
-    private final List<String[]> tags;
+    private final List<String> tags;
     private final Optional<Health> health;
     private final Order order;
     private final boolean reverse;
@@ -38,7 +37,7 @@ public final class VolumeQuery {
     public VolumeQuery(Query query) {
         words = Words.of(query.text(Parameter.Q).orElse(""));
         project = query.filled(Parameter.PROJECT).findFirst();
-        tags = query.filled(Parameter.TAG).distinct().map(tag -> tag.split("=", 2)).toList();
+        tags = query.filled(Parameter.TAG).distinct().toList();
         health = query.choice(Parameter.HEALTH, Health.class);
         order = query.choice(Parameter.SORT, Order.class).orElse(Order.NAME);
         reverse = query.isSet(Parameter.REVERSE);
@@ -68,14 +67,8 @@ public final class VolumeQuery {
     }
 
     private boolean matches(Volume volume, Function<Volume, Health> healthOf) {
-        Map<String, String> its = volume.lifecycle().labels().tags();
-        for (String[] tag : tags) {
-            String value = its.get(tag[0]);
-            if (value == null || (tag.length == 2 && !value.equals(tag[1]))) {
-                return false;
-            }
-        }
-        return project.map(volume.project()::equals).orElse(true)
+        return tags.stream().allMatch(volume.lifecycle().labels()::has)
+                && project.map(volume.project()::equals).orElse(true)
                 && words.areIn(() -> text(volume))
                 && (health.isEmpty() || health.get() == healthOf.apply(volume));
     }

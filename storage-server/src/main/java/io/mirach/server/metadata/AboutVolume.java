@@ -1,0 +1,28 @@
+package io.mirach.server.metadata;
+
+import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
+import io.mirach.model.VolumeId;
+import io.mirach.protocol.ErrorCode;
+
+/** A change whose reply is the id of its volume, so that a {@link Receipt} keeps that. */
+public record AboutVolume(VolumeId volume, MetaCommand change) implements MetaCommand {
+    @Override
+    public int level() {
+        return Math.max(ClusterLevel.PLATFORMS, change.level());
+    }
+
+    @Override
+    public MetaTransition apply(MetaState state, ClusterImage image) {
+        MetaTransition done = change.apply(state, image);
+        return done.reply().code() == ErrorCode.OK
+                ? new MetaTransition(
+                        done.next(), MetaReply.ok(done.reply().mapVersion(), volume.value()))
+                : done;
+    }
+
+    @Override
+    public String described() {
+        return change.described();
+    }
+}
