@@ -149,7 +149,7 @@
           </execution>
         </executions>
       </plugin>
-      <!-- Without a C compiler there is no library, and RocksDB goes on with its own, slower checksum. -->
+      <!-- Without a C compiler there are no libraries: RocksDB goes on with its own, slower checksum, and a gateway warns. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-antrun-plugin</artifactId>
@@ -184,7 +184,7 @@
             </configuration>
           </execution>
           <execution>
-            <id>compile-checksum</id>
+            <id>compile-preloaded-libraries</id>
             <phase>package</phase>
             <goals>
               <goal>run</goal>
@@ -199,6 +199,11 @@
                   <arg line="-O2 -Wall -Wextra -shared -fPIC -nostdlib -o"/>
                   <arg file="${mirach.home}/lib/rocksdb-crc32c.so"/>
                   <arg file="${project.basedir}/native/rocksdb-crc32c.c"/>
+                </exec>
+                <exec os="Linux" executable="cc" failifexecutionfails="false" failonerror="false">
+                  <arg line="-O2 -Wall -Wextra -shared -fPIC -nostdlib -fno-stack-protector -o"/>
+                  <arg file="${mirach.home}/lib/io-flusher.so"/>
+                  <arg file="${project.basedir}/native/io-flusher.c"/>
                 </exec>
               </target>
             </configuration>

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
+import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -56,6 +57,8 @@ final class GatewayCommand {
             GatewayConfig read = GatewayConfigFile.read(config);
             makeSocketFolders(read);
             OwnAddresses.await(tcpHosts(read), OwnAddresses.LIMIT);
+            IoFlusher.warning(read.listenNvme(), Path.of("/proc/thread-self/stat"))
+                    .ifPresent(LoggerFactory.getLogger(GatewayCommand.class)::warn);
             GatewayProcess gateway = GatewayProcess.start(read, connector);
             Runtime.getRuntime().addShutdownHook(new Thread(() -> endProcess(gateway), "shutdown"));
             spec.commandLine().getOut().println("serving " + String.join(" and ", gateway.uris()));

@@ -3,6 +3,7 @@ package io.mirach.cli;
 import io.mirach.admin.FakeAdminServer;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -22,13 +23,17 @@ public abstract class CliOnFakeServer {
         server.close();
     }
 
+    protected List<CommandProvider> commands() {
+        return CliRun.COMMANDS;
+    }
+
     protected CliRun run(String... args) {
         return CliRun.of(
                 CliRun.context(
                         Map.of("MIRACH_ENDPOINT", server.endpoint().toString()),
                         Path.of("/nonexistent"),
                         clock),
-                CliRun.COMMANDS,
+                commands(),
                 args);
     }
 }

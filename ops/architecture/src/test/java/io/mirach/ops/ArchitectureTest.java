@@ -62,9 +62,11 @@ class ArchitectureTest {
 
     @ArchTest static final ArchRule admin = knowsOnly("admin", "tls", "protocol", "model");
 
+    @ArchTest static final ArchRule host = knowsOnly("host", "tls", "protocol", "model");
+
     @ArchTest
     static final ArchRule cli =
-            knowsOnly("cli", "admin", "load", "config", "tls", "protocol", "model");
+            knowsOnly("cli", "admin", "host", "load", "config", "tls", "protocol", "model");
 
     /** The program finds its commands; it does not know them. */
     @ArchTest

@@ -246,6 +246,17 @@ class LauncherTest {
         assertThat(run("node", "start").output()).contains("<--enable-native-access=ALL-UNNAMED>");
     }
 
+    @Test
+    void onlyAGatewayIsMarkedAsAFlusher() throws Exception {
+        run("status");
+        // LD_PRELOAD cannot name a folder with a blank.
+        checkout = Files.move(checkout, temp.resolve("checkout"));
+        Path library = Files.createFile(checkout.resolve("ops/target/mirach/lib/io-flusher.so"));
+        script(Path.of(environment.get("JAVA_HOME"), "bin/java"), "echo \"<$LD_PRELOAD>\"\n");
+        assertThat(run("gateway", "start").output()).contains("<" + library.toRealPath() + ">");
+        assertThat(run("gateway", "ls").output()).contains("<>");
+    }
+
     private String startNode(String config, int memoryMib) throws Exception {
         // The launcher sorts the limits of machine and container.
         Files.writeString(path.resolve("sort"), "#!/bin/sh\necho " + memoryMib)

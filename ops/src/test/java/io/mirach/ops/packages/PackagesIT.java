@@ -107,6 +107,18 @@ class PackagesIT {
     }
 
     @Test
+    void theyHoldWhatMappedDisksNeed() {
+        assertThat(
+                        PACKAGES.get("mirach-client")
+                                .resolve("usr/lib/systemd/system/mirach-disks.service"))
+                .content()
+                .contains("ExecStart=/opt/mirach/bin/mirach-disks ");
+        assertThat(opt().resolve("bin/mirach-disks")).isExecutable();
+        assertThat(opt().resolve("lib/io-flusher.so").toFile().exists())
+                .isEqualTo(Files.exists(HOME.resolve("lib/io-flusher.so")));
+    }
+
+    @Test
     void theConfigurationIsTheAdministrators() throws IOException {
         for (String service : List.of("node", "gateway")) {
             Path folder = PACKAGES.get("mirach-" + service);

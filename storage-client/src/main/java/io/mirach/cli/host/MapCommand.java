@@ -1,0 +1,402 @@
+package io.mirach.cli.host;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import io.mirach.admin.AdminCall;
+import io.mirach.admin.AdminClient;
+import io.mirach.admin.HostClient;
+import io.mirach.admin.HostOrderRequest;
+import io.mirach.admin.HostOrderView;
+import io.mirach.admin.Routes;
+import io.mirach.admin.VolumeView;
+import io.mirach.cli.Progress;
+import io.mirach.cli.TimeSpan;
+import io.mirach.host.HostIdentity;
+import io.mirach.host.Machine;
+import io.mirach.host.NvmeHost;
+import io.mirach.model.Attachment;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.Json;
+import io.mirach.protocol.MirachException;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+
+/** {@code mirach map}. */
+@Command(
+        name = "map",
+        description = {
+            "Give this host a volume as a disk, by NVMe/TCP, and print its path in /dev.",
+            "It needs root. The volume is for this host alone unless told otherwise. Repeating the"
+                    + " command adds missing paths. See docs/nvme.md."
+        },
+        footer = {
+            "",
+            "Examples:",
+            "  mirach map db",
+            "  mirach map db --persistent",
+            "  mirach map db --gateway host7 --gateway host8",
+            "  mkfs.ext4 \"$(mirach map db)\""
+        })
+final class MapCommand extends DiskCommand {
+    enum Output {
+        TABLE,
+        JSON
+    }
+
+    /** What {@code -o json} prints. */
+    record Mapped(
+            String volume,
+            String device,
+            boolean persistent,
+            String host,
+            String subsystem,
+            UUID namespace,
+            List<MappedPath> paths) {}
+
+    /**
+     * @param failure why it is not connected; empty if it is
+     */
+    record MappedPath(String gateway, String nvmeUri, Optional<String> failure) {}
+
+    @Option(
+            names = {"-g", "--gateway"},
+            paramLabel = "NAME",
+            description =
+                    "Once, or twice for two paths; the first serves until it fails. Default: as it is"
+                            + " mapped, else this host's gateway, else the only one with NVMe/TCP.")
+    List<String> gateways = new ArrayList<>();
+
+    @Option(names = "--read-only", description = "Refuse writes; beside other readers.")
+    boolean readOnly;
+
+    @Option(
+            names = "--shared",
+            description = "Write beside other sharers, for cluster file systems.")
+    boolean shared;
+
+    @Option(
+            names = "--force",
+            description = "Take it from whoever is in the way, at once: they are fenced.")
+    boolean force;
+
+    @Option(
+            names = "--address",
+            paramLabel = "IP",
+            description =
+                    "This host's address as a gateway on another host sees it; may be repeated."
+                            + " Default: the one that leads there.")
+    List<String> addresses = new ArrayList<>();
+
+    @Option(
+            names = "--persistent",
+            description = "Bring the disk back after each reboot, until 'mirach unmap'.")
+    boolean persistent;
+
+    @Option(
+            names = "--timeout",
+            paramLabel = "TIME",
+            description =
+                    "How long to wait for the gateway, and then for the disk; a number alone means"
+                            + " seconds. Default: ${DEFAULT-VALUE}.")
+    String timeout = "60s";
+
+    @Option(
+            names = {"-o", "--output"},
+            paramLabel = "FORMAT",
+            description = "table or json; default: table, which is the path alone.")
+    Output output = Output.TABLE;
+
+    MapCommand(Machine machine) {
+        super(machine);
+    }
+
+    private Attachment.Mode mode() {
+        if (readOnly && shared) {
+            throw new ParameterException(
+                    spec.commandLine(), "--read-only and --shared exclude each other");
+        }
+        return readOnly
+                ? Attachment.Mode.READ_ONLY
+                : shared ? Attachment.Mode.SHARED : Attachment.Mode.READ_WRITE;
+    }
+
+    private Duration limit() {
+        return TimeSpan.parseSeconds("--timeout", timeout);
+    }
+
+    private HostOrderRequest request(String host, List<String> at, List<String> from) {
+        try {
+            return new HostOrderRequest(host, at, mode(), from, force);
+        } catch (IllegalArgumentException e) {
+            throw new ParameterException(spec.commandLine(), e.getMessage(), e);
+        }
+    }
+
+    @Override
+    protected List<AdminCall> requests() {
+        limit();
+        return List.of(
+                AdminCall.post(
+                        Routes.path(Routes.VOLUME_HOSTS, checkedName()),
+                        request(HostIdentity.proposed(machine).nqn(), gateways, addresses)));
+    }
+
+    private List<GatewayChoice> choose(AdminClient client, Optional<HostOrderView> before) {
+        return GatewayChoice.of(
+                client,
+                gateways.isEmpty() && before.isPresent()
+                        ? before.get().paths().stream()
+                                .map(HostOrderView.PathView::gateway)
+                                .toList()
+                        : gateways);
+    }
+
+    /** Those of the order stay: connections may come from them. */
+    private List<String> ownAddresses(List<GatewayChoice> paths, Optional<HostOrderView> before) {
+        if (!addresses.isEmpty() || paths.stream().noneMatch(path -> path.address().plain())) {
+            return addresses;
+        }
+        return Stream.concat(
+                        before.stream().flatMap(order -> order.addresses().stream()),
+                        paths.stream().flatMap(path -> path.ownAddress().stream()))
+                .distinct()
+                .toList();
+    }
+
+    @Override
+    protected String check(AdminClient client) {
+        VolumeView volume = client.volume(name);
+        String host = HostIdentity.proposed(machine).nqn();
+        List<String> at =
+                choose(client, orderOf(volume, host)).stream().map(GatewayChoice::gateway).toList();
+        List<String> inTheWay =
+                Stream.concat(
+                                volume.hosts().stream()
+                                        .filter(
+                                                order ->
+                                                        order.host().equals(host)
+                                                                ? order.mode() != mode()
+                                                                : !order.mode().goesWith(mode()))
+                                        .map(order -> "host " + order.host()),
+                                volume.attachments().stream()
+                                        .filter(a -> a.nqn().isEmpty() && a.expiresInMs() > 0)
+                                        .filter(a -> a.state() != Attachment.State.RELEASING)
+                                        .filter(a -> !a.mode().goesWith(mode()))
+                                        .map(a -> "gateway " + a.gateway()))
+                        .toList();
+        String others = String.join(", ", inTheWay);
+        if (!inTheWay.isEmpty() && !force) {
+            throw new MirachException(
+                            ErrorCode.VOLUME_IN_USE, "volume " + name + " is held by " + others)
+                    .withRemedy("see 'mirach attachment ls', or add --force");
+        }
+        return "map volume %s by gateway %s%s"
+                .formatted(
+                        name,
+                        String.join(" and ", at),
+                        inTheWay.isEmpty() ? "" : ", taking it from " + others);
+    }
+
+    @Override
+    void changeDisk(AdminClient client, PrintWriter out) throws InterruptedException {
+        kernel.load();
+        if (persistent) {
+            kept.requireUnit();
+        }
+        HostIdentity host = HostIdentity.of(machine);
+        VolumeView volume = client.volume(name);
+        UUID cluster = clusterId(client);
+        UUID namespace = namespace(cluster, volume);
+        Optional<HostOrderView> before = orderOf(volume, host.nqn());
+        List<GatewayChoice> paths = choose(client, before);
+        if (paths.size() > 1 && !kernel.hasMultipath()) {
+            throw new MirachException(
+                            ErrorCode.INVALID_CONFIG, "this kernel has NVMe's multipath turned off")
+                    .withRemedy("boot it with nvme_core.multipath=Y, or name one gateway");
+        }
+        HostOrderRequest request =
+                request(
+                        host.nqn(),
+                        paths.stream().map(GatewayChoice::gateway).toList(),
+                        ownAddresses(paths, before));
+        if (before.isPresent()) {
+            requireNoTwin(client, before.get());
+            requireStayingPath(before.get(), paths);
+        }
+        // An order of another mode is replaced, and gets another subsystem.
+        Optional<String> staying =
+                before.filter(order -> order.mode() == mode()).map(HostOrderView::subsystem);
+        if (!kernel.subsystems(namespace).stream().allMatch(staying.orElse("")::equals)) {
+            requireUnused(namespace, "the former disk of volume " + name);
+        }
+        HostClient orders = new HostClient(client);
+        Optional<String> made = Optional.empty();
+        Mapped mapped;
+        leaves("repeat the command, or run 'mirach unmap " + name + "'");
+        try {
+            HostOrderView order = orders.order(name, request, limit());
+            made = Optional.of(order.subsystem());
+            mapped = connect(host, order, paths, cluster);
+        } catch (MirachException failure) {
+            boolean refused =
+                    made.isEmpty() && failure.code().handling() == ErrorCode.Handling.FAIL;
+            // After a failure of unknown outcome, an order of another mode may still be the one.
+            if (refused || staying.isPresent() || (made.isEmpty() && before.isPresent())) {
+                throw failure;
+            }
+            throw undone(failure, orders, host, made);
+        }
+        kept.startUnit(mapped.persistent());
+        print(mapped, out);
+    }
+
+    /** A gateway that leaves the order refuses the host, and Linux may then remove its path. */
+    private void requireStayingPath(HostOrderView before, List<GatewayChoice> paths) {
+        List<String> next = paths.stream().map(GatewayChoice::gateway).toList();
+        if (!before.paths().stream().allMatch(path -> next.contains(path.gateway()))
+                && !hasAny(before.subsystem(), paths)
+                && !kernel.users(before.namespace()).isEmpty()) {
+            throw new MirachException(
+                            ErrorCode.VOLUME_IN_USE,
+                            "the disk of volume "
+                                    + name
+                                    + " is in use, and would lose all its paths")
+                    .withRemedy(
+                            "name a gateway that it has, and the new one; then the new one alone");
+        }
+    }
+
+    private boolean hasAny(String subsystem, List<GatewayChoice> paths) {
+        return paths.stream().anyMatch(p -> kernel.controller(subsystem, p.address()).isPresent());
+    }
+
+    private void disconnectOthers(String subsystem, List<GatewayChoice> paths) {
+        kernel.controllers(subsystem).stream()
+                .filter(old -> paths.stream().noneMatch(path -> old.leadsTo(path.address())))
+                .forEach(kernel::disconnect);
+    }
+
+    private MirachException undone(
+            MirachException failure, HostClient orders, HostIdentity host, Optional<String> made) {
+        try {
+            made.ifPresent(kernel::disconnect);
+            orders.withdraw(name, host.nqn());
+        } catch (MirachException also) {
+            return failure.withRemedy(
+                    "the order may stand: repeat the command, or run 'mirach unmap " + name + "'");
+        }
+        // The cluster's own remedy would say that the order stands.
+        return made.isPresent()
+                ? failure
+                : failure.withRemedy(
+                        "nothing is mapped; see 'mirach status' and 'mirach gateway ls'");
+    }
+
+    private Mapped connect(
+            HostIdentity host, HostOrderView order, List<GatewayChoice> paths, UUID cluster)
+            throws InterruptedException {
+        String subsystem = order.subsystem();
+        UUID namespace = order.namespace();
+        for (String former : kernel.subsystems(namespace)) {
+            if (!former.equals(subsystem)) {
+                requireUnused(namespace, "the former disk of volume " + name);
+                kernel.disconnect(former);
+            }
+        }
+        // Linux refuses a path with the controller id of another, but removes a disk with its last.
+        if (hasAny(subsystem, paths) || kernel.users(namespace).isEmpty()) {
+            disconnectOthers(subsystem, paths);
+        }
+        List<MappedPath> tried =
+                paths.stream().map(path -> connect(host, subsystem, path)).toList();
+        List<String> failures =
+                tried.stream()
+                        .filter(path -> path.failure().isPresent())
+                        .map(
+                                path ->
+                                        "no path by gateway "
+                                                + path.gateway()
+                                                + ": "
+                                                + path.failure().get())
+                        .toList();
+        if (failures.size() == paths.size()) {
+            throw new MirachException(ErrorCode.UNREACHABLE, String.join("; ", failures))
+                    .withRemedy(
+                            "see 'mirach gateway ls', the gateway's log and dmesg; behind NAT, give"
+                                    + " --address");
+        }
+        Progress progress = progress();
+        failures.forEach(failure -> progress.tell("warning: " + failure));
+        String device = awaitDevice(namespace, progress);
+        kept.keep(
+                cluster,
+                name,
+                namespace,
+                paths.stream().map(p -> NvmeHost.options(host, subsystem, p.address())).toList(),
+                persistent);
+        disconnectOthers(subsystem, paths);
+        return new Mapped(
+                name,
+                device,
+                kept.isPersistent(namespace),
+                host.nqn(),
+                subsystem,
+                namespace,
+                tried);
+    }
+
+    private MappedPath connect(HostIdentity host, String subsystem, GatewayChoice path) {
+        Optional<String> failure = Optional.empty();
+        try {
+            kernel.connect(host, subsystem, path.address());
+            if (kernel.controller(subsystem, path.address()).filter(c -> c.live()).isEmpty()) {
+                failure = Optional.of(path.address() + ": the kernel is trying to reconnect");
+            }
+        } catch (MirachException e) {
+            failure = Optional.of(String.valueOf(e.getMessage()));
+        }
+        return new MappedPath(path.gateway(), path.address().toString(), failure);
+    }
+
+    private String awaitDevice(UUID namespace, Progress progress) throws InterruptedException {
+        Optional<String> link =
+                progress.watch(
+                        () ->
+                                kernel.disk(namespace)
+                                        .flatMap(
+                                                disk ->
+                                                        kernel.hasUdev()
+                                                                ? kernel.link(namespace, disk)
+                                                                : Optional.of("/dev/" + disk)),
+                        Optional::isPresent,
+                        none -> "waiting for the disk",
+                        limit());
+        return link.or(() -> kernel.disk(namespace).map(disk -> "/dev/" + disk))
+                .orElseThrow(
+                        () ->
+                                new MirachException(
+                                                ErrorCode.TIMEOUT,
+                                                "the kernel showed no disk within " + timeout)
+                                        .withRemedy("see dmesg and 'mirach status'"));
+    }
+
+    private void print(Mapped mapped, PrintWriter out) {
+        if (output == Output.TABLE) {
+            out.println(mapped.device());
+            return;
+        }
+        try {
+            String json = Json.mapper().writerWithDefaultPrettyPrinter().writeValueAsString(mapped);
+            json.lines().forEach(out::println);
+        } catch (JsonProcessingException e) {
+            throw new IllegalStateException("cannot write " + mapped, e);
+        }
+    }
+}

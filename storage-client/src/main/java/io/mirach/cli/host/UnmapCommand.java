@@ -1,0 +1,108 @@
+package io.mirach.cli.host;
+
+import io.mirach.admin.AdminCall;
+import io.mirach.admin.AdminClient;
+import io.mirach.admin.HostClient;
+import io.mirach.admin.HostOrderView;
+import io.mirach.admin.Routes;
+import io.mirach.admin.VolumeView;
+import io.mirach.host.HostIdentity;
+import io.mirach.host.Machine;
+import io.mirach.host.NvmeHost;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import java.io.PrintWriter;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import picocli.CommandLine.Command;
+
+/** {@code mirach unmap}. */
+@Command(
+        name = "unmap",
+        description = {
+            "Remove a volume's disk from this host, for good, and free the volume.",
+            "It needs root, and refuses a disk that is mounted or otherwise in use. It also succeeds"
+                    + " if the volume is not mapped."
+        },
+        footer = {"", "Example:", "  mirach unmap db"})
+final class UnmapCommand extends DiskCommand {
+    /**
+     * @param order empty if the host was fenced, or the volume is deleted
+     */
+    private record Mapping(UUID namespace, Optional<HostOrderView> order) {}
+
+    UnmapCommand(Machine machine) {
+        super(machine);
+    }
+
+    @Override
+    protected List<AdminCall> requests() {
+        String path = Routes.path(Routes.VOLUME_HOST, checkedName());
+        return HostIdentity.storedNqn(machine).stream()
+                .map(host -> AdminCall.delete(path.replace("{host}", host)))
+                .toList();
+    }
+
+    private Mapping find(AdminClient client) {
+        UUID cluster = clusterId(client);
+        Optional<String> host = HostIdentity.storedNqn(machine);
+        try {
+            VolumeView volume = client.volume(name);
+            return new Mapping(
+                    namespace(cluster, volume), host.flatMap(nqn -> orderOf(volume, nqn)));
+        } catch (MirachException e) {
+            if (e.code() != ErrorCode.NO_SUCH_VOLUME) {
+                throw e;
+            }
+            // It was deleted or renamed while this host had its disk.
+            UUID namespace = kept.find(cluster, name).orElseThrow(() -> e);
+            return new Mapping(
+                    namespace,
+                    new HostClient(client)
+                            .all().stream()
+                                    .filter(order -> order.namespace().equals(namespace))
+                                    .filter(order -> host.equals(Optional.of(order.host())))
+                                    .findFirst());
+        }
+    }
+
+    @Override
+    protected String check(AdminClient client) {
+        Mapping mapping = find(client);
+        requireUnused(mapping.namespace(), "the disk of volume " + name);
+        return "unmap volume " + name;
+    }
+
+    @Override
+    void changeDisk(AdminClient client, PrintWriter out) throws InterruptedException {
+        Mapping mapping = find(client);
+        UUID namespace = mapping.namespace();
+        Optional<HostOrderView> order = mapping.order();
+        if (order.isPresent()) {
+            requireNoTwin(client, order.get());
+        }
+        requireUnused(namespace, "the disk of volume " + name);
+        List<String> subsystems = kernel.subsystems(namespace);
+        if (order.stream()
+                .flatMap(standing -> kernel.controllers(standing.subsystem()).stream())
+                .anyMatch(NvmeHost.Controller::live)) {
+            kernel.flush(namespace);
+        }
+        leaves("repeat the command");
+        // First, or the unit would connect it again.
+        kept.forget(namespace);
+        subsystems.forEach(kernel::disconnect);
+        if (order.isPresent()) {
+            new HostClient(client).withdraw(order.get().volume(), order.get().host());
+            // A path that showed no disk, or that the unit was just adding.
+            kernel.disconnect(order.get().subsystem());
+        }
+        out.println(
+                "volume "
+                        + name
+                        + (order.isEmpty() && subsystems.isEmpty()
+                                ? " is not mapped here"
+                                : " is unmapped"));
+    }
+}

@@ -1,0 +1,81 @@
+package io.mirach.host;
+
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** The files and programs of a Linux host. Everything blocks. */
+public class Machine {
+    private final Path root;
+
+    /**
+     * @param root the folder with the host's /dev, /etc, /proc, /run and /sys
+     */
+    public Machine(Path root) {
+        this.root = root;
+    }
+
+    /**
+     * @param absolute as the host calls it
+     */
+    public final Path file(String absolute) {
+        return root.resolve(absolute.substring(1));
+    }
+
+    /** Gives the kernel an order, in one write to a file that exists. */
+    protected void tell(Path file, String text) throws IOException {
+        Files.writeString(file, text, StandardOpenOption.WRITE);
+    }
+
+    /** Runs a program from PATH; fails with what it printed. */
+    protected void run(String... command) throws IOException, InterruptedException {
+        Process process =
+                new ProcessBuilder(command)
+                        .redirectErrorStream(true)
+                        .redirectInput(new File("/dev/null"))
+                        .start();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        if (process.waitFor() != 0) {
+            throw new IOException(String.join(" ", command) + ": " + output.strip());
+        }
+    }
+
+    /** Empty if it cannot be read: files in /sys and /proc go at any time. */
+    static Optional<String> read(Path file) {
+        try {
+            // Names of mounts and programs need not be UTF-8.
+            return Optional.of(
+                    new String(Files.readAllBytes(file), StandardCharsets.UTF_8).strip());
+        } catch (IOException gone) {
+            return Optional.empty();
+        }
+    }
+
+    /** The entries whose names match, sorted; none if the folder is not there. */
+    static List<Path> list(Path folder, String pattern) {
+        try (Stream<Path> entries = Files.list(folder)) {
+            return entries.filter(entry -> name(entry).matches(pattern)).sorted().toList();
+        } catch (IOException | UncheckedIOException gone) {
+            return List.of();
+        }
+    }
+
+    static String name(Path file) {
+        return String.valueOf(file.getFileName());
+    }
+
+    static MirachException cannot(String what, IOException failure) {
+        return new MirachException(
+                        ErrorCode.INVALID_CONFIG, "cannot " + what + ": " + failure, failure)
+                .withRemedy("mend that on this host, and repeat the command");
+    }
+}

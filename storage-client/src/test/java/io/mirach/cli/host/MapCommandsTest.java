@@ -1,0 +1,383 @@
+package io.mirach.cli.host;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.mirach.admin.ClusterView;
+import io.mirach.admin.FakeAdminServer;
+import io.mirach.admin.GatewayView;
+import io.mirach.admin.HostOrderView;
+import io.mirach.admin.StatusView.Health;
+import io.mirach.admin.StatusView;
+import io.mirach.admin.UpgradeView;
+import io.mirach.admin.VolumeView;
+import io.mirach.cli.CliOnFakeServer;
+import io.mirach.cli.CliRun;
+import io.mirach.cli.CommandProvider;
+import io.mirach.config.HostName;
+import io.mirach.host.FakeMachine;
+import io.mirach.model.Attachment;
+import io.mirach.model.HostOrder;
+import io.mirach.model.IoLimits;
+import io.mirach.model.Volume;
+import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeLabels;
+import io.mirach.protocol.Json;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class MapCommandsTest extends CliOnFakeServer {
+    private static final UUID CLUSTER = new UUID(1, 1);
+    private static final UUID NAMESPACE = HostOrder.namespace(CLUSTER, new VolumeId(5));
+    private static final String LINK = "/dev/disk/by-id/nvme-uuid." + NAMESPACE;
+    private static final String KEPT = "/etc/mirach/disks/" + NAMESPACE + ".conf";
+    private static final String HOST = "nqn.2026-01.test:host";
+    private static final String VOLUME = "GET /v1/volumes/db";
+    private static final String ORDER = "POST /v1/volumes/db/hosts?wait=60s";
+    private static final String WITHDRAW = "DELETE /v1/volumes/db/hosts/" + HOST;
+    private static final GatewayView NEAR =
+            gateway(
+                    "near",
+                    HostName.find().orElseThrow(),
+                    "nvme+plain://127.0.0.1:4419",
+                    "nvme://127.0.0.1:4420");
+    private static final GatewayView FAR =
+            gateway("far", "far.host", "nvme://127.0.0.1:4420", "nvme+plain://127.0.0.1:4421");
+
+    private FakeMachine machine;
+
+    @BeforeEach
+    void makeMachine(@TempDir Path root) {
+        machine = new FakeMachine(root, NAMESPACE);
+        machine.put("/etc/nvme/hostnqn", HOST);
+        machine.put("/etc/nvme/hostid", new UUID(0, 7).toString());
+    }
+
+    @Override
+    protected List<CommandProvider> commands() {
+        return List.of(new HostCommandProvider(machine));
+    }
+
+    private static GatewayView gateway(String name, String host, String... uris) {
+        return new GatewayView(
+                name,
+                host,
+                List.of(),
+                GatewayView.State.UP,
+                0,
+                List.of(),
+                List.of(),
+                Optional.empty(),
+                List.of(uris));
+    }
+
+    private static HostOrderView order(String subsystem, boolean connected, String... gateways) {
+        return new HostOrderView(
+                "db",
+                HOST,
+                Attachment.Mode.READ_WRITE,
+                subsystem,
+                NAMESPACE,
+                List.of(),
+                Stream.of(gateways)
+                        .map(
+                                name ->
+                                        new HostOrderView.PathView(
+                                                name,
+                                                "",
+                                                List.of(),
+                                                false,
+                                                Optional.empty(),
+                                                connected))
+                        .toList());
+    }
+
+    private static VolumeView volume(HostOrderView... orders) {
+        return new VolumeView(
+                5,
+                "db",
+                1 << 30,
+                4 << 20,
+                OptionalLong.empty(),
+                Volume.State.AVAILABLE,
+                0,
+                false,
+                List.of(1),
+                List.of(),
+                List.of(),
+                0,
+                IoLimits.NONE,
+                Optional.empty(),
+                VolumeLabels.NONE,
+                Optional.empty(),
+                Optional.empty(),
+                List.of(orders));
+    }
+
+    /** Forgets the answers and calls so far. */
+    private FakeAdminServer cluster(GatewayView... gateways) throws IOException {
+        stop();
+        start();
+        return server.on(
+                        "GET /v1/cluster",
+                        new ClusterView(
+                                Optional.of(CLUSTER),
+                                true,
+                                Optional.empty(),
+                                1,
+                                List.of(),
+                                List.of()))
+                .on("GET /v1/gateways", List.of(gateways))
+                .on(WITHDRAW, "");
+    }
+
+    private void free(String nextSubsystem) throws IOException {
+        cluster(FAR, NEAR).on(VOLUME, volume()).on(ORDER, order(nextSubsystem, false));
+    }
+
+    private void ordered(String... gateways) throws IOException {
+        HostOrderView order = order("nqn.a", true, gateways);
+        cluster(FAR, NEAR).on(VOLUME, volume(order)).on(ORDER, order);
+    }
+
+    private void mapped(String... options) throws IOException {
+        free("nqn.a");
+        CliRun run =
+                run(
+                        Stream.concat(Stream.of("map", "db"), Stream.of(options))
+                                .toArray(String[]::new));
+        assertThat(run.out()).as(run.err()).isEqualTo(LINK + "\n");
+    }
+
+    private JsonNode sent() {
+        return server.received().stream()
+                .filter(each -> each.call().equals(ORDER))
+                .findFirst()
+                .orElseThrow()
+                .body()
+                .orElseThrow();
+    }
+
+    private void mount() {
+        machine.put("/proc/1/mountinfo", "9 1 259:3 / /srv rw - ext4 /dev/nvme7n1 rw");
+    }
+
+    private static void assertFails(CliRun run, int exitCode, String... words) {
+        assertThat(run.err()).contains(words).contains("remedy: ");
+        assertThat(run.exitCode()).isEqualTo(exitCode);
+    }
+
+    @Test
+    void theGatewayOfThisHostIsTakenOnLoopback() throws IOException {
+        mapped();
+        assertThat(sent().get("gateways")).hasToString("[\"near\"]");
+        assertThat(sent().get("addresses")).isEmpty();
+        assertThat(machine.connected)
+                .containsExactly(
+                        "nqn=nqn.a,traddr=127.0.0.1,trsvcid=4420,transport=tcp,hostnqn=%s,hostid=%s,ctrl_loss_tmo=-1,reconnect_delay=1"
+                                .formatted(HOST, new UUID(0, 7)));
+        assertThat(machine.commands)
+                .containsExactly(
+                        "modprobe nvme-tcp", "systemctl start --no-block mirach-disks.service");
+        assertThat(machine.file(KEPT)).doesNotExist();
+    }
+
+    @Test
+    void theOnlyGatewayElsewhereIsToldThisHostsAddress() throws IOException {
+        cluster(FAR, gateway("nbd", NEAR.host()))
+                .on(VOLUME, volume())
+                .on(ORDER, order("nqn.a", false));
+        machine.remove("/run/udev");
+        assertThat(run("map", "db", "--shared").out()).isEqualTo("/dev/nvme7n1\n");
+        assertThat(sent().get("addresses")).hasToString("[\"127.0.0.1\"]");
+        assertThat(sent().get("mode").asText()).isEqualTo("SHARED");
+        assertThat(machine.connected).singleElement().asString().contains("trsvcid=4421");
+    }
+
+    @Test
+    void aDeadGatewayIsToldAndARepetitionAddsItsPath() throws IOException {
+        machine.deadPorts.add("4420");
+        free("nqn.a");
+        CliRun first = run("map", "db", "-g", "near", "-g", "far", "--persistent");
+        assertThat(first.out()).isEqualTo(LINK + "\n");
+        assertThat(first.err()).contains("warning: no path by gateway near", "Connection refused");
+        assertThat(machine.commands).contains("systemctl enable mirach-disks.service");
+        assertThat(machine.file(KEPT)).content().contains("trsvcid=4420", "trsvcid=4421");
+
+        machine.deadPorts.clear();
+        ordered("near", "far");
+        mount();
+        JsonNode again = Json.mapper().readTree(run("map", "db", "-o", "json").out());
+        assertThat(again.get("device").asText()).isEqualTo(LINK);
+        assertThat(again.get("persistent").asBoolean()).isTrue();
+        assertThat(sent().get("gateways")).hasToString("[\"near\",\"far\"]");
+        assertThat(machine.connected).hasSize(2);
+    }
+
+    @Test
+    void aMountedDiskMovesToAnotherGatewayInTwoSteps() throws IOException {
+        mapped("--persistent");
+        mount();
+        ordered("near");
+        assertFails(run("map", "db", "-g", "far"), 4, "would lose all its paths");
+        assertThat(server.calls()).doesNotContain(ORDER);
+        assertThat(run("map", "db", "-g", "near", "-g", "far").exitCode()).isZero();
+        ordered("near", "far");
+        assertThat(run("map", "db", "-g", "far").out()).isEqualTo(LINK + "\n");
+        assertThat(machine.all("address")).singleElement().asString().contains("4421");
+        assertThat(machine.file(KEPT)).content().contains("4421").doesNotContain("4420");
+    }
+
+    @Test
+    void theDiskOfAnOlderOrderMakesWayUnlessItIsInUse() throws IOException {
+        mapped();
+        mount();
+        free("nqn.b");
+        assertFails(run("map", "db", "--force"), 4, "former disk", "mounted at /srv");
+        assertThat(server.calls()).doesNotContain(ORDER);
+        assertThat(machine.all("subsysnqn")).containsExactly("nqn.a");
+
+        machine.remove("/proc/1");
+        assertThat(run("map", "db").out()).isEqualTo(LINK + "\n");
+        assertThat(machine.all("subsysnqn")).containsExactly("nqn.b");
+    }
+
+    @Test
+    void aForcedChangeOfModeDoesNotFenceAMountedDisk() throws IOException {
+        mapped();
+        mount();
+        ordered("near");
+        assertFails(run("map", "db", "--read-only", "--force"), 4, "mounted at /srv");
+        assertThat(server.calls()).doesNotContain(ORDER);
+    }
+
+    @Test
+    void aFailedFirstMapLeavesNothing() throws IOException {
+        machine.deadPorts.add("4420");
+        free("nqn.a");
+        assertFails(run("map", "db", "--persistent"), 3, "Connection refused");
+        assertThat(server.calls()).endsWith(WITHDRAW);
+
+        machine.deadPorts.clear();
+        machine.showsDisk = false;
+        free("nqn.a");
+        assertFails(run("map", "db", "--persistent"), 3, "no disk within 60s");
+        assertThat(server.calls()).endsWith(WITHDRAW);
+        assertThat(machine.all("subsysnqn")).isEmpty();
+        assertThat(machine.file(KEPT)).doesNotExist();
+
+        cluster(NEAR).on(VOLUME, volume()).refuse(ORDER, "TIMEOUT", "no gateway", "it stands");
+        assertFails(run("map", "db"), 3, "nothing is mapped");
+        assertThat(server.calls()).endsWith(WITHDRAW);
+    }
+
+    @Test
+    void aFailedRepetitionLeavesDiskAndOrder() throws IOException {
+        mapped();
+        machine.put("/sys/class/nvme/nvme0/state", "connecting");
+        ordered("near");
+        assertFails(run("map", "db"), 3, "trying to reconnect");
+        assertThat(server.calls()).doesNotContain(WITHDRAW);
+        assertThat(machine.all("subsysnqn")).containsExactly("nqn.a");
+    }
+
+    @Test
+    void aCopyOfAnotherMachineLeavesItsOrderAlone() throws IOException {
+        ordered("near");
+        assertFails(run("map", "db"), 4, "another machine");
+        assertFails(run("unmap", "db"), 4, "another machine");
+        assertThat(server.calls()).doesNotContain(ORDER, WITHDRAW);
+    }
+
+    @Test
+    void whatTheHostLacksIsToldBeforeAnyOrder() throws IOException {
+        free("nqn.a");
+        assertFails(run("map", "db", "--address", "a.example"), 2, "not an IP address");
+        assertFails(run("map", "db", "-g", "a", "-g", "a"), 2, "two different ones");
+        assertFails(run("map", "db", "--shared", "--read-only"), 2, "exclude each other");
+        machine.hasModule = false;
+        assertFails(run("map", "db"), 2, "no NVMe/TCP client", "nvme-tcp not found");
+        machine.hasModule = true;
+        machine.put("/sys/module/nvme_core/parameters/multipath", "N");
+        assertFails(run("map", "db", "-g", "near", "-g", "far"), 2, "multipath");
+        machine.remove("/run/systemd");
+        assertFails(run("map", "db", "--persistent"), 2, "mirach-disks.service");
+        machine.put("/proc/self/status", "Uid:\t1000\t1000\t1000\t1000");
+        assertFails(run("map", "db"), 4, "only root");
+        assertFails(run("unmap", "db"), 4, "only root");
+        assertThat(run("map", "db", "--dry-run").out())
+                .contains("would map volume db by gateway near");
+        assertThat(server.calls()).doesNotContain(ORDER, WITHDRAW);
+    }
+
+    @Test
+    void whatTheClusterLacksIsTold() throws IOException {
+        cluster(FAR, gateway("local", "other.host", "nvme://127.0.0.1:4420")).on(VOLUME, volume());
+        assertFails(run("map", "db"), 2, "2 gateways", "--gateway");
+        assertFails(run("map", "db", "-g", "local"), 4, "nvme+plain://");
+        assertFails(run("map", "db", "-g", "none"), 5, "no gateway 'none'");
+        cluster(gateway("nbd", "h"))
+                .on(VOLUME, volume())
+                .refuse("GET /v1/status", "FORBIDDEN", "no", "");
+        assertFails(run("map", "db"), 5, "no gateway serves NVMe/TCP");
+    }
+
+    @Test
+    void aClusterBelowLevel4IsToBeUpgraded() throws IOException {
+        StatusView status =
+                new StatusView(
+                        Health.OK,
+                        List.of(),
+                        Optional.of(CLUSTER),
+                        Optional.empty(),
+                        1,
+                        new StatusView.Capacity(0, 0, 0),
+                        List.of(),
+                        new StatusView.PgCounts(0, 0, 0, 0, Optional.empty()),
+                        new StatusView.VolumeCounts(0, 0, 0),
+                        List.of(),
+                        List.of());
+        cluster(gateway("near", NEAR.host()))
+                .on(VOLUME, volume())
+                .on("GET /v1/status", status.with(new UpgradeView(3, 4, false, List.of())));
+        assertFails(run("map", "db"), 1, "at level 3", "mirach cluster upgrade");
+    }
+
+    @Test
+    void unmapRefusesAMountedDiskAndThenRemovesAll() throws IOException {
+        mapped("-g", "near", "-g", "far", "--persistent");
+        mount();
+        ordered("near", "far");
+        assertFails(run("unmap", "db"), 4, "/dev/nvme7n1", "mounted at /srv");
+        assertThat(server.calls()).doesNotContain(WITHDRAW);
+        assertThat(machine.all("subsysnqn")).hasSize(2);
+        assertThat(machine.file(KEPT)).exists();
+
+        machine.remove("/proc/1");
+        assertThat(run("unmap", "db").out()).isEqualTo("volume db is unmapped\n");
+        assertThat(server.calls()).endsWith(WITHDRAW);
+        assertThat(machine.all("subsysnqn")).isEmpty();
+        assertThat(machine.file(KEPT)).doesNotExist();
+
+        free("nqn.b");
+        assertThat(run("unmap", "db"))
+                .isEqualTo(new CliRun(0, "volume db is not mapped here\n", ""));
+    }
+
+    @Test
+    void theDiskOfADeletedVolumeIsUnmappedByItsName() throws IOException {
+        mapped("--persistent");
+        cluster().refuse(VOLUME, "NO_SUCH_VOLUME", "none", "").on("GET /v1/hosts", List.of());
+        assertThat(run("unmap", "db").out()).isEqualTo("volume db is unmapped\n");
+        assertThat(machine.all("subsysnqn")).isEmpty();
+        assertFails(run("unmap", "db"), 5, "NO_SUCH_VOLUME");
+    }
+}
