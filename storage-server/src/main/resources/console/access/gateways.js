@@ -114,7 +114,7 @@ const addGateway = action("Add gateway", "GRANT", () => ({
 
 /** @param {Gateway} gateway */
 const removeGateway = ({ name, volumes, nvmeUris }) =>
-  action("Remove", "ADMINISTER", () => ({
+  action("Remove", "ENROL", () => ({
     title: `Remove gateway ${name}`,
     verb: "Remove",
     about: "The cluster forgets it, and revokes its key.",

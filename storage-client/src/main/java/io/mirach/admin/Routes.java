@@ -87,13 +87,19 @@ public final class Routes {
     /** POST EnterRequest -> FoundingView. From node to node. */
     public static final String JOIN_NODE = "/v1/join/node";
 
+    /** POST KeyRequest -> JoinView. */
+    public static final String JOIN_BY_KEY = "/v1/join/key";
+
+    /** GET CapacityView. */
+    public static final String CAPACITY = "/v1/capacity";
+
     /** POST GrantRequest -> CodeView. */
     public static final String CODES = "/v1/codes";
 
     /** POST GrantRequest -> TokenView. */
     public static final String TOKENS = "/v1/tokens";
 
-    /** DELETE -> 204. */
+    /** POST -> RenewalView. DELETE -> 204. */
     public static final String OWN_TOKEN = "/v1/tokens/own";
 
     /** GET -> SessionView. POST SessionRequest -> SessionView. DELETE -> 204. */

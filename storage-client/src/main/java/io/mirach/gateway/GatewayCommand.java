@@ -22,7 +22,11 @@ import picocli.CommandLine.Spec;
         name = "gateway",
         description = "Show and run gateways.",
         synopsisSubcommandLabel = "COMMAND",
-        subcommands = {GatewayCommand.Start.class, GatewayJoinCommand.class})
+        subcommands = {
+            GatewayCommand.Start.class,
+            GatewayJoinCommand.class,
+            GatewayKeyCommand.class
+        })
 final class GatewayCommand {
     @Command(
             name = "start",

@@ -28,6 +28,7 @@ import java.util.Optional;
  * @param httpAddress where metrics are served, if anywhere
  * @param advertise how clients reach it over TCP; empty for the addresses that it listens on
  * @param listenNvme where hosts connect by NVMe/TCP
+ * @param ca a file with the CA of the cluster, if it is to join by the enrolment of its key
  */
 public record GatewayConfig(
         String name,
@@ -41,7 +42,8 @@ public record GatewayConfig(
         Duration shutdownTimeout,
         List<AdvertisedAddress> advertise,
         Optional<NodeAddress> httpAddress,
-        List<NvmeAddress> listenNvme) {
+        List<NvmeAddress> listenNvme,
+        Optional<Path> ca) {
     public static final int DEFAULT_THREADS =
             Math.max(1, Math.min(4, Runtime.getRuntime().availableProcessors() / 2));
 
@@ -85,5 +87,35 @@ public record GatewayConfig(
             throw new IllegalArgumentException(
                     "advertise needs a port, as in HOST:10809, since nothing under listen has one");
         }
+    }
+
+    /** One that joins by a code, if at all. */
+    public GatewayConfig(
+            String name,
+            List<HttpEndpoint> endpoints,
+            List<NbdAddress> listen,
+            Path stateDir,
+            boolean autoAttach,
+            NbdLimits limits,
+            Duration ioTimeout,
+            LoopConfig loops,
+            Duration shutdownTimeout,
+            List<AdvertisedAddress> advertise,
+            Optional<NodeAddress> httpAddress,
+            List<NvmeAddress> listenNvme) {
+        this(
+                name,
+                endpoints,
+                listen,
+                stateDir,
+                autoAttach,
+                limits,
+                ioTimeout,
+                loops,
+                shutdownTimeout,
+                advertise,
+                httpAddress,
+                listenNvme,
+                Optional.empty());
     }
 }

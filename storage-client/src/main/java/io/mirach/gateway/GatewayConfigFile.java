@@ -29,6 +29,7 @@ import java.util.Optional;
  *                                    #   default: what it listens on, and for 0.0.0.0 and [::]
  *                                    #   the address by which this host reaches the nodes
  * state-dir: /var/lib/mirach/gateway
+ * ca: /etc/mirach/ca.pem             # to join by the enrolment of its key; default: by a code
  * auto-attach: false                 # default
  * io-timeout: 0s                     # default: wait for the cluster, as a disk would
  * limits:                            # all with defaults
@@ -54,6 +55,7 @@ final class GatewayConfigFile {
             List<String> listen,
             List<String> advertise,
             String stateDir,
+            String ca,
             Boolean autoAttach,
             String ioTimeout,
             String httpAddress,
@@ -112,7 +114,8 @@ final class GatewayConfigFile {
                         .map(String::strip)
                         .filter(NvmeAddress::isMeant)
                         .map(GatewayConfigFile::nvmeAddress)
-                        .toList());
+                        .toList(),
+                Optional.ofNullable(content.ca()).map(file -> path("ca", file)));
     }
 
     /** One, or several with commas between, as {@code --endpoint} takes them. */

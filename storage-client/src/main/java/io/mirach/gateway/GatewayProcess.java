@@ -125,6 +125,7 @@ final class GatewayProcess implements AutoCloseable {
         GatewayProcess gateway = null;
         try {
             Keyring keyring = Keyring.open(config.stateDir());
+            config.ca().ifPresent(ca -> new Enrolment(config, ca, keyring).await());
             MirachClient client =
                     connect(
                             config,

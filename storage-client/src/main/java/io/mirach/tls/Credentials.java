@@ -74,6 +74,17 @@ public final class Credentials {
                 Optional.of(token));
     }
 
+    /**
+     * Of a machine that waits for its key to be enrolled: it shows the key, and recognises nodes by
+     * their CA. For HTTP only.
+     */
+    public static Credentials ofKey(Keyring keyring, List<X509Certificate> authorities) {
+        return new Credentials(
+                keyring.selfSigned(),
+                Optional.of(PeerCheck.ofNodesOf(authorities, Optional.empty(), () -> {})),
+                Optional.empty());
+    }
+
     /** To redeem a code: TLS to the keys that it names. */
     public static Credentials ofCode(JoinCode code) {
         return new Credentials(

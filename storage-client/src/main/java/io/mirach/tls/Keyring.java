@@ -67,7 +67,7 @@ public final class Keyring {
     private synchronized void reload() {
         // It is written last, so the others are there if it is.
         Optional<Trust> kept = read(TRUST, Keyring::parseTrust);
-        key = read(KEY, text -> new KeyPair(Pem.publicKey(text), Pem.privateKey(text)));
+        key = read(KEY, Keyring::parseKey);
         List<X509Certificate> found = read(CERTIFICATE, Pem::certificates).orElse(List.of());
         if (kept.isPresent() && (key.isEmpty() || found.isEmpty())) {
             throw damaged(
@@ -82,6 +82,10 @@ public final class Keyring {
             trust = kept;
             tell();
         }
+    }
+
+    private static KeyPair parseKey(String text) {
+        return new KeyPair(Pem.publicKey(text), Pem.privateKey(text));
     }
 
     private static Trust parseTrust(String text) {
@@ -141,14 +145,27 @@ public final class Keyring {
         return folder;
     }
 
-    /** Makes the key, unless there is one. */
+    /** Makes the key, unless there is one. Processes that do so at once get the same. */
     public synchronized KeyPair makeKey() {
         if (key.isEmpty()) {
-            KeyPair made = Pem.newKey();
-            write(KEY, Pem.of(made));
-            key = Optional.of(made);
+            try {
+                PrivateFiles.makeFolder(folder.orElseThrow());
+                PrivateFiles.create(folder.orElseThrow().resolve(KEY), Pem.of(Pem.newKey()));
+            } catch (IOException e) {
+                throw unusable(e);
+            }
+            key = read(KEY, Keyring::parseKey);
         }
-        return key.get();
+        return key.orElseThrow();
+    }
+
+    /** The key alone, with a certificate that it has signed itself. It is kept nowhere. */
+    Keyring selfSigned() {
+        KeyPair own = makeKey();
+        Keyring bare = new Keyring(Optional.empty());
+        bare.key = Optional.of(own);
+        bare.chain = List.of(SelfSigned.of(own));
+        return bare;
     }
 
     /** Takes another key, and its certificate. */

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
@@ -54,6 +55,19 @@ public final class PrivateFiles {
      * writes it.
      */
     public static void replace(Path file, String content) throws IOException {
+        write(file, content, true);
+    }
+
+    /** The same, but a file that is there stays: of two processes the first one wins. */
+    static void create(Path file, String content) throws IOException {
+        try {
+            write(file, content, false);
+        } catch (FileAlreadyExistsException lost) {
+            // The caller reads what the other has written.
+        }
+    }
+
+    private static void write(Path file, String content, boolean replace) throws IOException {
         Path folder = file.toAbsolutePath().getParent();
         // It has mode 0600. Its name is new, since two processes may write.
         Path draft = Files.createTempFile(folder, file.getFileName().toString(), ".new");
@@ -67,7 +81,11 @@ public final class PrivateFiles {
                 out.force(true);
             }
             handOver(draft);
-            Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
+            if (replace) {
+                Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
+            } else {
+                Files.createLink(file, draft);
+            }
         } finally {
             Files.deleteIfExists(draft);
         }

@@ -1,6 +1,7 @@
 package io.mirach.tls;
 
 import io.mirach.model.trust.Caller;
+import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Role;
 import io.mirach.protocol.ErrorCode;
 import io.netty.buffer.ByteBuf;
@@ -103,22 +104,28 @@ public final class Visitor {
                 .orElseGet(() -> authenticator.anonymous(address));
     }
 
-    private void watchExpiry(String digest) {
+    /** False if the token has ended. */
+    private boolean watchExpiry(String digest) {
         long nowMs = authenticator.nowMs();
-        authenticator
-                .keyring()
-                .trust()
-                .flatMap(trust -> trust.ofToken(digest, nowMs))
-                .ifPresent(
-                        grant -> {
-                            ScheduledFuture<?> end =
-                                    channel.eventLoop()
-                                            .schedule(
-                                                    () -> channel.close(),
-                                                    grant.expiresAtMs() - nowMs,
-                                                    TimeUnit.MILLISECONDS);
-                            channel.closeFuture().addListener(closed -> end.cancel(false));
-                        });
+        Optional<Grant> valid =
+                authenticator.keyring().trust().flatMap(trust -> trust.ofToken(digest, nowMs));
+        valid.ifPresent(
+                grant -> {
+                    ScheduledFuture<?> end =
+                            channel.eventLoop()
+                                    .schedule(
+                                            () -> endUnlessRenewed(digest),
+                                            grant.expiresAtMs() - nowMs,
+                                            TimeUnit.MILLISECONDS);
+                    channel.closeFuture().addListener(closed -> end.cancel(false));
+                });
+        return valid.isPresent();
+    }
+
+    private void endUnlessRenewed(String digest) {
+        if (!watchExpiry(digest)) {
+            channel.close();
+        }
     }
 
     /** Any thread. */

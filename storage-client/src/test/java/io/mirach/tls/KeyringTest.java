@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.KeyPair;
+import java.security.cert.X509Certificate;
 import java.security.interfaces.ECPrivateKey;
 import java.time.Duration;
 import java.util.List;
@@ -63,5 +64,27 @@ class KeyringTest {
                     .isInstanceOf(MirachException.class)
                     .hasMessageContaining("trust.json cannot be used");
         }
+    }
+
+    @Test
+    void twoProgramsThatMakeTheKeyAtOnceGetTheSame(@TempDir Path stateDir) {
+        Keyring gateway = Keyring.open(stateDir);
+        Keyring driver = Keyring.open(stateDir);
+
+        assertThat(gateway.makeKey().getPublic())
+                .isEqualTo(driver.makeKey().getPublic())
+                .isEqualTo(Keyring.open(stateDir).makeKey().getPublic());
+        assertThat(stateDir.toFile().list()).containsExactly("key.pem");
+    }
+
+    @Test
+    void aKeyThatHasNotJoinedCarriesItselfInACertificate(@TempDir Path stateDir) {
+        Keyring keyring = Keyring.open(stateDir);
+
+        X509Certificate own = keyring.selfSigned().chain().get(0);
+
+        assertThat(own.getPublicKey()).isEqualTo(keyring.makeKey().getPublic());
+        assertThat(Pem.isSignedBy(own, own.getPublicKey())).isTrue();
+        assertThat(Keyring.open(stateDir).chain()).isEmpty();
     }
 }

@@ -84,7 +84,7 @@ const LIMITS = [
 
 /** @type {(volumes: AnyVolume[], current?: Limits) => Action} */
 export const editLimits = (volumes, current) =>
-  action("Edit limits", "MAINTAIN", () => {
+  action("Edit limits", "LIMIT", () => {
     const { fields, changes } = limitFields(LIMITS, 0, current ?? {}, current ? "No limit" : "Unchanged");
     const burst = current ? writeTime(current.burstMs) : "";
     return {

@@ -35,7 +35,7 @@ class ClosedClusterIT {
 
     @BeforeEach
     void makeHost() throws IOException {
-        RealClient.require("ip", "setpriv", "qemu-io", "nbdinfo", "nbdcopy");
+        RealClient.require("ip", "curl", "setpriv", "qemu-io", "nbdinfo", "nbdcopy");
         RealClient.requireRoot();
         Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
         Command.of("ip", "netns", "add", NAMESPACE).run(LIMIT);
@@ -146,7 +146,7 @@ class ClosedClusterIT {
     }
 
     @Test
-    void eachClientGetsItsOwnVolumeAndNoOther() throws IOException {
+    void eachClientGetsItsOwnVolumeAndNoOther() throws IOException, InterruptedException {
         formCluster();
         for (String name : List.of("near", "far")) {
             mirach("volume create " + name + " --size 8MiB").run(LIMIT);
@@ -164,6 +164,7 @@ class ClosedClusterIT {
         aVolumesSocketIsForItsOwner(own);
         otherHostsNeedTheirCertificate();
         aRevokedClientIsCutOff();
+        aDriverAndItsGatewayStayInTheirProject();
         aGuestInPlainTextHoldsUpTheClosingUnlessForced();
     }
 
@@ -229,6 +230,115 @@ class ClosedClusterIT {
         refused(inHost("nbdinfo", "--size", withTls("far", "host7")));
         assertThat(mirach("gateway client-cert host7 --dir ~/host7").run(LIMIT))
                 .contains("it has a new one");
+    }
+
+    /** The answer's body, and its status at the end. */
+    private String asDriver(String method, String path, String... body) {
+        List<String> words =
+                new ArrayList<>(
+                        List.of(
+                                "curl",
+                                "-sS",
+                                "--noproxy",
+                                "*",
+                                "-w",
+                                " %{http_code}",
+                                "-X",
+                                method,
+                                "--cacert",
+                                folder.resolve("ca.pem").toString(),
+                                "-H",
+                                "@" + folder.resolve("token"),
+                                "https://" + HOST + ":7410/v1" + path));
+        for (String json : body) {
+            words.addAll(
+                    List.of("-H", "Content-Type: application/json", "-d", json.replace('\'', '"')));
+        }
+        return inHost(words.toArray(String[]::new)).run(LIMIT);
+    }
+
+    /** Starts the gateway, which has no secret of the cluster, and enrols it once it waits. */
+    private Command.Running enrolledGateway() throws IOException {
+        start(
+                "gateway",
+                "edge",
+                """
+                endpoints: [HOST:7410, HOST:7420]
+                listen: [unix://~/edge/nbd.sock]
+                state-dir: ~/state-edge
+                ca: ~/ca.pem
+                auto-attach: true
+                """);
+        Command.Running gateway = started.get(started.size() - 1);
+        String key = mirach("gateway key --config ~/edge.yaml").run(LIMIT).strip();
+        await().atMost(LIMIT)
+                .until(gateway::output, output -> output.contains(key + " is not enrolled"));
+        assertThat(asDriver("POST", "/gateways", "{'name': 'edge', 'keySha256': '" + key + "'}"))
+                .endsWith("204");
+        await().atMost(LIMIT)
+                .until(() -> asDriver("GET", "/gateways"), all -> all.contains("\"edge\""));
+        assertThat(asDriver("POST", "/volumes/ordered/export?wait=60s", "{}")).endsWith("200");
+        return gateway;
+    }
+
+    private String atEdge(String export) {
+        return "nbd+unix:///" + export + "?socket=" + folder.resolve("edge/nbd.sock");
+    }
+
+    private void aDriverAndItsGatewayStayInTheirProject() throws IOException, InterruptedException {
+        mirach("project set cloud").run(LIMIT);
+        String made = mirach("token create cinder --role platform --project cloud").run(LIMIT);
+        Files.writeString(
+                folder.resolve("token"),
+                "Authorization: Bearer "
+                        + made.lines()
+                                .filter(line -> line.startsWith("mirach_"))
+                                .findFirst()
+                                .orElseThrow());
+        Files.writeString(folder.resolve("ca.pem"), mirach("ca show --pem").run(LIMIT));
+        for (String name : List.of("ordered", "unordered")) {
+            assertThat(
+                            asDriver(
+                                    "POST",
+                                    "/volumes",
+                                    "{'name': '" + name + "', 'sizeBytes': 1048576}"))
+                    .endsWith("200");
+        }
+        assertThat(asDriver("POST", "/volumes/unordered/snapshots", "{'name': 'night'}"))
+                .endsWith("200");
+        Command.Running gateway = enrolledGateway();
+
+        inHost("qemu-io", "-f", "raw", atEdge("ordered"), "-c", "write -P 7 0 4k").run(LIMIT);
+        assertThat(
+                        inHost("nbdinfo", "--list", atEdge(""))
+                                .run(LIMIT)
+                                .lines()
+                                .filter(line -> line.startsWith("export=")))
+                .containsExactly("export=\"ordered\":");
+        for (String export : List.of("unordered", "unordered@night", "far")) {
+            refused(inHost("nbdinfo", "--size", atEdge(export)));
+        }
+        assertThat(refused(mirach("attach far --gateway edge")))
+                .contains("only the orders of project cloud");
+        assertThat(mirach("attach near --owner " + NOBODY).run(LIMIT))
+                .as("at the only gateway that may get it")
+                .contains("nbd/near.sock");
+
+        assertThat(asDriver("GET", "/volumes")).doesNotContain("near", "\"far\"");
+        assertThat(asDriver("DELETE", "/volumes/far")).endsWith("404");
+        assertThat(asDriver("POST", "/volumes/far/export", "{'gateway': 'edge'}")).endsWith("404");
+        assertThat(asDriver("POST", "/volumes/unordered/export", "{'gateway': 'hv'}"))
+                .endsWith("404");
+        assertThat(asDriver("DELETE", "/gateways/hv?force=true")).endsWith("404");
+        assertThat(asDriver("POST", "/tokens", "{'role': 'admin', 'name': 'me'}")).endsWith("403");
+        assertThat(asDriver("GET", "/status")).endsWith("403");
+
+        // A host that was given up comes back with its old key.
+        gateway.close();
+        gateway.process().waitFor();
+        assertThat(asDriver("DELETE", "/gateways/edge?force=true")).endsWith("204");
+        enrolledGateway();
+        inHost("qemu-io", "-f", "raw", atEdge("ordered"), "-c", "read -P 7 0 4k").run(LIMIT);
     }
 
     private void aGuestInPlainTextHoldsUpTheClosingUnlessForced() {

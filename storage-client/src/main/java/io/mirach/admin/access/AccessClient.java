@@ -97,6 +97,26 @@ public final class AccessClient {
         calls.call(AdminCall.delete(Routes.OWN_TOKEN));
     }
 
+    /** Has the token of a platform, which this client calls with, end one life from now. */
+    public RenewalView renewOwnToken() {
+        return calls.one(
+                new AdminCall("POST", Routes.OWN_TOKEN, Optional.empty(), true), RenewalView.class);
+    }
+
+    /** May be repeated. Fails with CONFLICT if the name or key is taken, or the cluster is open. */
+    public void enrol(EnrolRequest request) {
+        calls.call(AdminCall.repeatablePost(Routes.GATEWAYS, request));
+    }
+
+    /** For a machine whose key is trusted, and which calls with it. */
+    public JoinView joinByKey(KeyRequest request) {
+        return calls.one(AdminCall.repeatablePost(Routes.JOIN_BY_KEY, request), JoinView.class);
+    }
+
+    public CapacityView capacity() {
+        return calls.one(AdminCall.get(Routes.CAPACITY), CapacityView.class);
+    }
+
     /** Who this client is to a node. */
     public SessionView session() {
         return calls.one(AdminCall.get(Routes.SESSION), SessionView.class);

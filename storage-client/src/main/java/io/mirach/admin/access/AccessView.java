@@ -1,7 +1,9 @@
 package io.mirach.admin.access;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.trust.Role;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A key or token that is trusted, or a code that is not used yet.
@@ -9,6 +11,7 @@ import java.util.List;
  * @param id the beginning of its digest
  * @param expiresAtMs of the token, the code, or the key's certificate; 0 if a key has none yet
  * @param outdated whether a key's certificate is not from today's CA
+ * @param ordersOf the project whose orders alone a gateway takes
  */
 public record AccessView(
         String id,
@@ -17,7 +20,8 @@ public record AccessView(
         String name,
         List<String> projects,
         long expiresAtMs,
-        boolean outdated) {
+        boolean outdated,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> ordersOf) {
     /** What proves it. */
     public enum Kind {
         KEY,
@@ -27,5 +31,17 @@ public record AccessView(
 
     public AccessView {
         projects = List.copyOf(projects);
+    }
+
+    /** Not for one project's orders. */
+    public AccessView(
+            String id,
+            Kind kind,
+            Role role,
+            String name,
+            List<String> projects,
+            long expiresAtMs,
+            boolean outdated) {
+        this(id, kind, role, name, projects, expiresAtMs, outdated, Optional.empty());
     }
 }

@@ -1,5 +1,6 @@
 package io.mirach.admin.access;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.HasDefault;
 import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Role;
@@ -15,6 +16,7 @@ import java.util.OptionalLong;
  * @param hosts what a gateway's certificate names beside the gateway
  * @param lifeMs of a user's token; 12 hours if it is left out
  * @param replace the key that a node or gateway of that name has so far ends once the code is used
+ * @param ordersOf makes a gateway that takes this project's orders and gets nothing else
  */
 public record GrantRequest(
         Role role,
@@ -22,7 +24,8 @@ public record GrantRequest(
         @HasDefault List<String> projects,
         @HasDefault List<String> hosts,
         OptionalLong lifeMs,
-        Optional<Boolean> replace) {
+        Optional<Boolean> replace,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> ordersOf) {
     private static final Duration DEFAULT_LIFE = Duration.ofHours(12);
     private static final Duration MAX_LIFE = Duration.ofDays(3650);
 
@@ -33,7 +36,7 @@ public record GrantRequest(
         projects = projects == null ? List.of() : List.copyOf(projects);
         hosts = hosts == null ? List.of() : List.copyOf(hosts);
         // Fails now rather than when it is used.
-        new Grant(role, name, projects, hosts, 0);
+        new Grant(role, name, projects, hosts, 0, ordersOf, Optional.empty());
         if (lifeMs.isPresent()
                 && (!role.isUser()
                         || lifeMs.getAsLong() < 1
@@ -41,6 +44,17 @@ public record GrantRequest(
             throw new IllegalArgumentException(
                     "a life is for a user's token, and " + MAX_LIFE.toDays() + " days at most");
         }
+    }
+
+    /** Not for one project's orders. */
+    public GrantRequest(
+            Role role,
+            String name,
+            List<String> projects,
+            List<String> hosts,
+            OptionalLong lifeMs,
+            Optional<Boolean> replace) {
+        this(role, name, projects, hosts, lifeMs, replace, Optional.empty());
     }
 
     /** With all defaults. */
@@ -51,11 +65,14 @@ public record GrantRequest(
 
     /** What it gives if it is used at that time. */
     public Grant grantAt(long nowMs) {
+        long life = lifeMs.orElse(DEFAULT_LIFE.toMillis());
         return new Grant(
                 role,
                 name,
                 projects,
                 hosts,
-                role.isUser() ? nowMs + lifeMs.orElse(DEFAULT_LIFE.toMillis()) : 0);
+                role.isUser() ? nowMs + life : 0,
+                ordersOf,
+                role == Role.PLATFORM ? Optional.of(life) : Optional.empty());
     }
 }

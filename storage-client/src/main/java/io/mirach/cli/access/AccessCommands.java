@@ -33,7 +33,9 @@ final class AccessCommands {
                     each.kind().name().toLowerCase(Locale.ROOT),
                     each.role().word(),
                     each.name(),
-                    String.join(",", each.projects()),
+                    each.ordersOf()
+                            .map(project -> "orders of " + project)
+                            .orElse(String.join(",", each.projects())),
                     each.outdated() ? "awaits a certificate" : Wording.moment(each.expiresAtMs()));
         }
         table.print(out, "");

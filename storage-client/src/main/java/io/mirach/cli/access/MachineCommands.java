@@ -111,7 +111,8 @@ final class MachineCommands {
                 "",
                 "Examples:",
                 "  mirach gateway add hypervisor-1",
-                "  mirach gateway add hypervisor-2 --project web --project db"
+                "  mirach gateway add hypervisor-2 --project web --project db",
+                "  mirach gateway add compute-1 --orders-of cloud"
             })
     static final class AddGateway extends InviteCommand {
         @Parameters(paramLabel = "NAME", description = "As its configuration has it.")
@@ -123,6 +124,13 @@ final class MachineCommands {
                 description =
                         "It may attach this project's volumes by itself, and the project's users may order them there; '*' for all.")
         List<String> projects = List.of();
+
+        @Option(
+                names = "--orders-of",
+                paramLabel = "PROJECT",
+                description =
+                        "It takes the orders for this project's volumes, and gets nothing else. Its certificate names only each --host.")
+        Optional<String> ordersOf = Optional.empty();
 
         @Option(
                 names = "--host",
@@ -144,7 +152,8 @@ final class MachineCommands {
                     projects,
                     hosts,
                     OptionalLong.empty(),
-                    Optional.of(replace));
+                    Optional.of(replace),
+                    ordersOf);
         }
 
         @Override

@@ -1,9 +1,12 @@
 package io.mirach.model.trust;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.VolumeName;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * What the holder of one key or token is.
@@ -12,9 +15,17 @@ import java.util.regex.Pattern;
  * @param projects a tenant's one project, or those whose volumes a gateway may attach unordered
  * @param hosts the names and addresses that a gateway's certificate has
  * @param expiresAtMs of a token, since 1970; 0 for a key, which does not expire
+ * @param ordersOf the one project whose volumes may be ordered at a gateway, which gets no others
+ * @param lifeMs of a token that its holder may renew
  */
 public record Grant(
-        Role role, String name, List<String> projects, List<String> hosts, long expiresAtMs) {
+        Role role,
+        String name,
+        List<String> projects,
+        List<String> hosts,
+        long expiresAtMs,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> ordersOf,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Long> lifeMs) {
     /** Among a gateway's projects. */
     public static final String ALL_PROJECTS = "*";
 
@@ -46,6 +57,29 @@ public record Grant(
                 .forEach(VolumeName::check);
         require(role.isMachine() || hosts.isEmpty(), "users have no hosts");
         hosts.forEach(host -> require(HOST.matcher(host).matches(), "not a host: '" + host + "'"));
+        ordersOf.ifPresent(VolumeName::check);
+        require(
+                ordersOf.isEmpty() || (role == Role.GATEWAY && projects.isEmpty()),
+                "only a gateway without projects can be for one project's orders");
+        require(lifeMs.isEmpty() || role == Role.PLATFORM, "only a platform renews its token");
+    }
+
+    /** One that is neither for a project's orders nor renewed. */
+    public Grant(
+            Role role, String name, List<String> projects, List<String> hosts, long expiresAtMs) {
+        this(role, name, projects, hosts, expiresAtMs, Optional.empty(), Optional.empty());
+    }
+
+    /** Of a gateway that takes a project's orders, and gets nothing else. */
+    public static Grant forOrdersOf(String project, String gateway) {
+        return new Grant(
+                Role.GATEWAY,
+                gateway,
+                List.of(),
+                List.of(),
+                0,
+                Optional.of(project),
+                Optional.empty());
     }
 
     public static Grant ofNode(String name) {
@@ -65,7 +99,9 @@ public record Grant(
 
     /** The lowest level of a cluster that can have it. */
     public int level() {
-        return role == Role.PLATFORM ? ClusterLevel.PLATFORMS : ClusterLevel.TRUST;
+        return role == Role.PLATFORM || ordersOf.isPresent()
+                ? ClusterLevel.PLATFORMS
+                : ClusterLevel.TRUST;
     }
 
     public boolean hasExpired(long nowMs) {
@@ -74,5 +110,33 @@ public record Grant(
 
     public boolean covers(String project) {
         return projects.contains(project) || projects.contains(ALL_PROJECTS);
+    }
+
+    /** Whether the users of a project may order their volumes at this gateway. */
+    public boolean serves(String project) {
+        return covers(project) || isForOrdersOf(project);
+    }
+
+    public boolean isForOrdersOf(String project) {
+        return ordersOf.filter(project::equals).isPresent();
+    }
+
+    /** Whether nobody may order that project's volumes at this gateway. */
+    public boolean excludes(String project) {
+        return ordersOf.isPresent() && !isForOrdersOf(project);
+    }
+
+    /** The projects that have to exist for as long as it does. */
+    public Stream<String> namedProjects() {
+        return Stream.concat(projects.stream(), ordersOf.stream())
+                .filter(project -> !project.equals(ALL_PROJECTS));
+    }
+
+    public Grant with(String holder, long endMs) {
+        return new Grant(role, holder, projects, hosts, endMs, ordersOf, lifeMs);
+    }
+
+    public Grant withProjects(List<String> others) {
+        return new Grant(role, name, others, hosts, expiresAtMs, ordersOf, lifeMs);
     }
 }

@@ -4,8 +4,10 @@ import io.mirach.model.ClusterImage;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.BiPredicate;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -52,6 +54,18 @@ public record Trust(
                 .filter(each -> each.getValue().isOf(role.kind(), name))
                 .map(Map.Entry::getKey)
                 .findFirst();
+    }
+
+    public Optional<Grant> ofGateway(String name) {
+        return keyOf(Role.GATEWAY, name).flatMap(this::ofKey);
+    }
+
+    /** The names of the gateways whose grants are chosen. */
+    public Set<String> gateways(Predicate<Grant> chosen) {
+        return grants.values().stream()
+                .filter(grant -> grant.role() == Role.GATEWAY && chosen.test(grant))
+                .map(Grant::name)
+                .collect(Collectors.toSet());
     }
 
     /** The same version with as much as somebody needs to know. */

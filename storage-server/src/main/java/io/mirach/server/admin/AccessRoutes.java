@@ -10,6 +10,7 @@ import io.mirach.admin.access.AuthorityView;
 import io.mirach.admin.access.ClientRequest;
 import io.mirach.admin.access.ClientView;
 import io.mirach.admin.access.CodeView;
+import io.mirach.admin.access.EnrolRequest;
 import io.mirach.admin.access.EnterRequest;
 import io.mirach.admin.access.ForceRequest;
 import io.mirach.admin.access.FoundRequest;
@@ -17,7 +18,9 @@ import io.mirach.admin.access.FoundingView;
 import io.mirach.admin.access.GrantRequest;
 import io.mirach.admin.access.JoinRequest;
 import io.mirach.admin.access.JoinView;
+import io.mirach.admin.access.KeyRequest;
 import io.mirach.admin.access.NodeJoinRequest;
+import io.mirach.admin.access.RenewalView;
 import io.mirach.admin.access.RotateRequest;
 import io.mirach.admin.access.SecurityView;
 import io.mirach.admin.access.TokenView;
@@ -100,6 +103,17 @@ final class AccessRoutes {
                         (admin, request) ->
                                 admin.grantAdmin()
                                         .certifyClient(body(request, ClientRequest.class)));
+        routes.post(Routes.OWN_TOKEN, Permission.RENEW_TOKEN)
+                .named("renewOwnToken", "Have the caller's token end one life from now")
+                .answers(RenewalView.class, (admin, request) -> admin.grantAdmin().renewOwnToken());
+        routes.post(Routes.GATEWAYS, Permission.ENROL)
+                .named("enrolGateway", "Trust the key of a gateway for one project's orders")
+                .details(
+                        "It replaces no key, and may be repeated. The gateway is listed once it has joined.")
+                .body(EnrolRequest.class)
+                .does(
+                        (admin, request) ->
+                                admin.grantAdmin().enrol(body(request, EnrolRequest.class)));
         routes.delete(Routes.OWN_TOKEN, Permission.LOG_OUT)
                 .named("revokeOwnToken", "Revoke the caller's token")
                 .does((admin, request) -> admin.grantAdmin().logOut());
@@ -185,6 +199,13 @@ final class AccessRoutes {
                         JoinView.class,
                         (node, request) -> node.formation().redeem(joinOf(request)),
                         (admin, request) -> admin.grantAdmin().redeem(joinOf(request)));
+        routes.post(Routes.JOIN_BY_KEY, Permission.RENEW)
+                .named("joinByKey", "Get the certificate and the trust for an enrolled key")
+                .body(KeyRequest.class)
+                .answers(
+                        JoinView.class,
+                        (admin, request) ->
+                                admin.grantAdmin().joinByKey(body(request, KeyRequest.class)));
         routes.betweenNodes()
                 .post(Routes.JOIN_NODE, Permission.ENTER)
                 .named("enterCluster", "Make the calling node a member")

@@ -24,6 +24,7 @@ import io.mirach.admin.StatusView;
 import io.mirach.admin.UpgradeView;
 import io.mirach.admin.VerificationOrder;
 import io.mirach.admin.VerificationView;
+import io.mirach.admin.access.CapacityView;
 import io.mirach.model.trust.Permission;
 import io.mirach.server.admin.http.ApiCallers;
 import io.mirach.server.admin.http.Paging;
@@ -43,6 +44,15 @@ final class ClusterRoutes {
                 .answers(
                         DfView.class,
                         (admin, request) -> admin.statusAdmin().observedReports().space().df());
+        routes.get(Routes.CAPACITY, Permission.SEE_CAPACITY)
+                .named("getCapacity", "Show the space for the caller's volumes")
+                .answers(
+                        CapacityView.class,
+                        (admin, request) ->
+                                admin.statusAdmin()
+                                        .observedReports()
+                                        .space()
+                                        .usable(ApiCallers.of(request).tenant()));
         routes.get(Routes.SPACE, Permission.OBSERVE)
                 .named("getSpaceUse", "Show what takes the space")
                 .paged()
@@ -59,9 +69,10 @@ final class ClusterRoutes {
                                 Paging.byName(
                                         request, admin.gatewayAdmin().all(), GatewayView::name));
         routes.about("Attachments")
-                .delete(Routes.GATEWAY, Permission.ADMINISTER)
+                .delete(Routes.GATEWAY, Permission.ENROL)
                 .named("removeGateway", "Remove a gateway")
-                .details("One that is up or holds volumes needs `force`.")
+                .details(
+                        "One that is up or holds volumes needs `force`. A platform removes only those for its own orders.")
                 .takes(Parameter.FORCE)
                 .does(
                         (admin, request) ->

@@ -23,11 +23,6 @@ public record Invitation(Grant grant, long madeAtMs, boolean replace, String use
 
     /** A token's life begins when the code is used. */
     Grant grantAt(long nowMs, String name) {
-        return new Grant(
-                grant.role(),
-                name,
-                grant.projects(),
-                grant.hosts(),
-                grant.role().isUser() ? grant.expiresAtMs() - madeAtMs + nowMs : 0);
+        return grant.with(name, grant.role().isUser() ? grant.expiresAtMs() - madeAtMs + nowMs : 0);
     }
 }

@@ -65,9 +65,13 @@ public final class Lapses {
                 && !before.volumes().get(id).project().equals(after.volumes().get(id).project());
     }
 
-    /** The same transition, in which all that has lapsed ends too. */
-    static MetaTransition ended(MetaState from, MetaTransition done) {
-        return between(from, done.next()).map(lapses -> lapses.end(done)).orElse(done);
+    /**
+     * The same transition, in which all that has lapsed ends too.
+     *
+     * @param forGood whether the keys that it has removed are never trusted again
+     */
+    static MetaTransition ended(MetaState from, MetaTransition done, boolean forGood) {
+        return between(from, done.next()).map(lapses -> lapses.end(done, forGood)).orElse(done);
     }
 
     /** Below level 4: the commands that end, one by one, the holds and codes that have lapsed. */
@@ -75,8 +79,8 @@ public final class Lapses {
         return between(from, to).map(Lapses::commands).orElse(List.of());
     }
 
-    private MetaTransition end(MetaTransition done) {
-        Security left = security.withRevokedKeysOf(trustBefore);
+    private MetaTransition end(MetaTransition done, boolean forGood) {
+        Security left = forGood ? security.withRevokedKeysOf(trustBefore) : security;
         for (TrustCommand revocation : revocationsOfCodes()) {
             left = revocation.change(left);
         }
@@ -109,7 +113,7 @@ public final class Lapses {
         Predicate<String> cameOrWent =
                 project -> before.hasProject(project) != after.hasProject(project);
         return security.invitations().entrySet().stream()
-                .filter(code -> code.getValue().grant().projects().stream().anyMatch(cameOrWent))
+                .filter(code -> code.getValue().grant().namedProjects().anyMatch(cameOrWent))
                 .map(code -> new TrustCommand.Revoke(Security.BY_ID, Trust.idOf(code.getKey())))
                 .toList();
     }
@@ -152,6 +156,9 @@ public final class Lapses {
         if (now == null) {
             return old != null;
         }
+        if (now.grant().excludes(to)) {
+            return true;
+        }
         if (now.grant().covers(to)) {
             return false;
         }
@@ -162,8 +169,13 @@ public final class Lapses {
         }
         return old.grant().covers(from)
                 || (hasReplacedKey(nameOf(holder))
-                        && !Set.copyOf(old.grant().projects())
-                                .equals(Set.copyOf(now.grant().projects())));
+                        && !now.grant().isForOrdersOf(to)
+                        && !projectsOf(old).equals(projectsOf(now)));
+    }
+
+    private static Set<String> projectsOf(Credential gateway) {
+        Grant grant = gateway.grant();
+        return grant.ordersOf().map(Set::of).orElseGet(() -> Set.copyOf(grant.projects()));
     }
 
     private boolean hasReplacedKey(String name) {

@@ -113,6 +113,8 @@ import io.mirach.model.ClusterImage;
     @JsonSubTypes.Type(value = TrustCommand.Redeem.class, name = "redeem"),
     @JsonSubTypes.Type(value = TrustCommand.AddToken.class, name = "add-token"),
     @JsonSubTypes.Type(value = TrustCommand.AddClient.class, name = "add-client"),
+    @JsonSubTypes.Type(value = TrustCommand.Enrol.class, name = "enrol-gateway"),
+    @JsonSubTypes.Type(value = TrustCommand.Renew.class, name = "renew-token"),
     @JsonSubTypes.Type(value = TrustCommand.Revoke.class, name = "revoke-access"),
     @JsonSubTypes.Type(value = TrustCommand.Rotate.class, name = "rotate-ca"),
     @JsonSubTypes.Type(value = TrustCommand.Certified.class, name = "certified"),

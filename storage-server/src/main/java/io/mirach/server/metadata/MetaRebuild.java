@@ -158,15 +158,12 @@ public record MetaRebuild(
                                                                             && before.covers(
                                                                                     project)))
                                             .toList();
-                            if (!grant.role().isTenant() || !projects.isEmpty()) {
-                                grants.put(
-                                        digest,
-                                        new Grant(
-                                                grant.role(),
-                                                grant.name(),
-                                                projects,
-                                                grant.hosts(),
-                                                grant.expiresAtMs()));
+                            boolean ordersKnown =
+                                    grant.ordersOf().isEmpty()
+                                            || (before != null
+                                                    && before.ordersOf().equals(grant.ordersOf()));
+                            if (ordersKnown && (!grant.role().isTenant() || !projects.isEmpty())) {
+                                grants.put(digest, grant.withProjects(projects));
                             }
                         });
         return grants;

@@ -7,6 +7,7 @@ import io.mirach.model.ShellWord;
 import io.mirach.model.Volume;
 import io.mirach.model.trust.Caller;
 import io.mirach.model.trust.Grant;
+import io.mirach.model.trust.Permission;
 import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Trust;
 import io.mirach.protocol.ErrorCode;
@@ -46,7 +47,9 @@ public final class Rights {
             if (change instanceof TrustCommand) {
                 requireNoRevokedKey(done.next().security().orElseThrow());
             }
-            return Lapses.ended(state, done);
+            // A platform removes gateways that may come back, and could fill the list of revoked
+            // keys.
+            return Lapses.ended(state, done, !sender.role().isTenant());
         } catch (MirachException e) {
             return MetaTransition.refuse(state, e.code(), e.getMessage(), e.remedy());
         }
@@ -85,9 +88,22 @@ public final class Rights {
                     .find(attach.volume())
                     .ifPresent(volume -> requireAttach(caller, image, volume, attach));
         } else if (command instanceof AccessCommand.SetExport order) {
-            requireReceivers(caller, order.export(), trust);
+            requireGateway(
+                    caller,
+                    order.export().gateway(),
+                    image.volumes().find(order.export().volume()),
+                    trust);
+            requireAudience(order.export(), trust);
         } else if (command instanceof HostCommand.Order order) {
-            order.gateways().forEach(gateway -> requireOwnGateway(caller, gateway, trust));
+            Optional<Volume> volume = image.volumes().find(order.volume());
+            order.gateways().forEach(gateway -> requireGateway(caller, gateway, volume, trust));
+        } else if (command instanceof TrustCommand.Enrol enrolment) {
+            requireOwnProject(caller, enrolment.project());
+            requireProject(enrolment.project(), image);
+        } else if (command instanceof NodeCommand.RemoveGateway removal) {
+            requireRemovable(caller, removal.name(), trust);
+        } else if (command instanceof NodeCommand.EvictGateway removal) {
+            requireRemovable(caller, removal.name(), trust);
         } else if (command instanceof VolumeCommand.RemoveProject removal) {
             requireNoMembers(trust, removal.name());
         }
@@ -122,20 +138,53 @@ public final class Rights {
         }
     }
 
-    private static void requireOwnGateway(Caller caller, String gateway, Trust trust) {
-        if (caller.role().isTenant()
-                && trust.keyOf(Role.GATEWAY, gateway)
-                        .flatMap(trust::ofKey)
-                        .filter(grant -> grant.covers(caller.tenant().orElseThrow()))
-                        .isEmpty()) {
+    /** {@link Confinement} sees to it that a tenant's volume is of its project. */
+    private static void requireGateway(
+            Caller caller, String gateway, Optional<Volume> volume, Trust trust) {
+        Optional<Grant> grant = trust.ofGateway(gateway);
+        if (caller.role().isTenant()) {
+            if (grant.filter(its -> its.serves(caller.tenant().orElseThrow())).isEmpty()) {
+                throw new MirachException(
+                        ErrorCode.NO_SUCH_GATEWAY,
+                        "no gateway of this project is named '" + gateway + "'");
+            }
+        } else if (volume.isPresent()
+                && grant.filter(its -> its.excludes(volume.get().project())).isPresent()) {
             throw new MirachException(
-                    ErrorCode.NO_SUCH_GATEWAY,
-                    "no gateway of this project is named '" + gateway + "'");
+                            ErrorCode.CONFLICT,
+                            "gateway "
+                                    + gateway
+                                    + " takes only the orders of project "
+                                    + grant.get().ordersOf().orElseThrow()
+                                    + ", and volume "
+                                    + volume.get().name()
+                                    + " is in "
+                                    + volume.get().project())
+                    .withRemedy("name another gateway of 'mirach gateway ls'");
         }
     }
 
-    private static void requireReceivers(Caller caller, Export export, Trust trust) {
-        requireOwnGateway(caller, export.gateway(), trust);
+    private static void requireOwnProject(Caller caller, String project) {
+        if (!caller.may(Permission.GRANT) && !caller.tenant().equals(Optional.of(project))) {
+            throw new MirachException(
+                    ErrorCode.FORBIDDEN,
+                    caller.described() + " may not enrol gateways for project " + project);
+        }
+    }
+
+    /** Fails with NO_SUCH_GATEWAY for a tenant, unless the gateway is for its orders alone. */
+    public static void requireRemovable(Caller caller, String gateway, Trust trust) {
+        if (caller.role().isTenant()
+                && trust.ofGateway(gateway)
+                        .filter(grant -> grant.isForOrdersOf(caller.tenant().orElseThrow()))
+                        .isEmpty()) {
+            throw new MirachException(
+                    ErrorCode.NO_SUCH_GATEWAY,
+                    "no gateway named '" + gateway + "' is enrolled for this project");
+        }
+    }
+
+    private static void requireAudience(Export export, Trust trust) {
         for (String client : export.audience().map(Audience::clients).orElse(List.of())) {
             if (trust.keyOf(Role.CLIENT, client).isEmpty()) {
                 throw new MirachException(
@@ -145,12 +194,14 @@ public final class Rights {
     }
 
     /** Fails with NO_SUCH_PROJECT unless all projects of a grant exist. */
-    private static void requireProjects(Grant grant, ClusterImage image) {
-        for (String project : grant.projects()) {
-            if (!project.equals(Grant.ALL_PROJECTS) && !image.hasProject(project)) {
-                throw new MirachException(
-                        ErrorCode.NO_SUCH_PROJECT, "there is no project '" + project + "'");
-            }
+    public static void requireProjects(Grant grant, ClusterImage image) {
+        grant.namedProjects().forEach(project -> requireProject(project, image));
+    }
+
+    private static void requireProject(String project, ClusterImage image) {
+        if (!image.hasProject(project)) {
+            throw new MirachException(
+                    ErrorCode.NO_SUCH_PROJECT, "there is no project '" + project + "'");
         }
     }
 
@@ -158,7 +209,7 @@ public final class Rights {
     public static void requireNoMembers(Trust trust, String project) {
         Optional<Grant> member =
                 trust.grants().entrySet().stream()
-                        .filter(each -> each.getValue().projects().contains(project))
+                        .filter(each -> each.getValue().namedProjects().anyMatch(project::equals))
                         .min(Map.Entry.comparingByKey())
                         .map(Map.Entry::getValue);
         if (member.isPresent()) {

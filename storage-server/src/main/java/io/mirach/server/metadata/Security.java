@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.trust.Grant;
+import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Trust;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -38,6 +39,9 @@ public record Security(
     private static final int MAX_TRUST_BYTES = 900_000;
     private static final long BYTES_PER_GRANT = 60;
     private static final int MAX_INVITATIONS = 2000;
+    static final int MAX_ENROLLED = 1000;
+    // What platforms cannot take, so that administrators can still make tokens and add nodes.
+    private static final int RESERVED_TRUST_BYTES = MAX_TRUST_BYTES / 4;
 
     /**
      * @param authority see {@link Authority#id}
@@ -226,13 +230,76 @@ public record Security(
                                         grant.role().isMachine()
                                                 && its.isOf(grant.role().kind(), grant.name()))
                         .with(digest, grant);
-        if (next.grants().values().stream().mapToLong(Security::bytesOf).sum() > MAX_TRUST_BYTES) {
+        requireWithin(next, MAX_TRUST_BYTES);
+        return now.with(next);
+    }
+
+    /**
+     * Trusts the key of a gateway for one project's orders. It replaces nothing, and may be
+     * repeated.
+     */
+    Security enrol(String digest, String name, String project, long nowMs) {
+        if (trust.ofKey(digest)
+                .filter(known -> known.name().equals(name) && known.isForOrdersOf(project))
+                .isPresent()) {
+            return this;
+        }
+        if (revoked.containsKey(digest)) {
+            throw new MirachException(
+                            ErrorCode.FORBIDDEN, "this key was revoked, and is never trusted again")
+                    .withRemedy("empty the gateway's state-dir, restart it, and enrol its new key");
+        }
+        boolean promised =
+                invitations.values().stream()
+                        .anyMatch(
+                                code ->
+                                        code.usedBy().isEmpty()
+                                                && code.expiresAtMs() > nowMs
+                                                && code.grant().isOf(Role.GATEWAY.kind(), name));
+        if (promised || trust.ofGateway(name).isPresent()) {
+            throw nameTaken(name);
+        }
+        if (trust.gateways(grant -> grant.isForOrdersOf(project)).size() >= MAX_ENROLLED) {
+            throw new MirachException(
+                            ErrorCode.OVER_QUOTA,
+                            "project " + project + " has " + MAX_ENROLLED + " gateways already")
+                    .withRemedy("remove those that are gone: mirach gateway rm NAME");
+        }
+        Rights.requireOwnId(this, digest);
+        Security next = grant(digest, Grant.forOrdersOf(project, name), false, nowMs);
+        requireWithin(next.trust, MAX_TRUST_BYTES - RESERVED_TRUST_BYTES);
+        return next;
+    }
+
+    static MirachException nameTaken(String gateway) {
+        return new MirachException(ErrorCode.CONFLICT, "another gateway is named '" + gateway + "'")
+                .withRemedy("choose another name, or remove that gateway first");
+    }
+
+    /** Has a token end one life from now. One that has ended stays so. */
+    Security renew(String digest, long nowMs) {
+        Grant grant =
+                trust.ofToken(digest, nowMs)
+                        .orElseThrow(
+                                () ->
+                                        new MirachException(
+                                                        ErrorCode.UNAUTHENTICATED,
+                                                        "this token has expired or is revoked")
+                                                .withRemedy(
+                                                        "an administrator makes a new one by 'mirach token create'"));
+        long endMs = nowMs + grant.lifeMs().orElse(0L);
+        return endMs <= grant.expiresAtMs()
+                ? this
+                : with(trust.with(digest, grant.with(grant.name(), endMs)));
+    }
+
+    private static void requireWithin(Trust next, int maxBytes) {
+        if (next.grants().values().stream().mapToLong(Security::bytesOf).sum() > maxBytes) {
             throw new MirachException(
                             ErrorCode.OVER_QUOTA,
                             "the cluster has as many keys and tokens as it can hold")
                     .withRemedy("see 'mirach access ls', and revoke some");
         }
-        return now.with(next);
     }
 
     private static long bytesOf(Grant grant) {
@@ -240,7 +307,8 @@ public record Security(
                 + grant.name().getBytes(StandardCharsets.UTF_8).length
                 + Stream.concat(grant.projects().stream(), grant.hosts().stream())
                         .mapToInt(String::length)
-                        .sum();
+                        .sum()
+                + grant.ordersOf().orElse("").length();
     }
 
     /** A machine has one key, and a user one role: an auditor is never an administrator too. */

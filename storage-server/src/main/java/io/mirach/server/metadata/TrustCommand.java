@@ -133,6 +133,61 @@ public sealed interface TrustCommand extends MetaCommand {
         }
     }
 
+    /** See {@link Security#enrol}. A gateway in the map keeps its name, also without a key. */
+    record Enrol(String digest, String name, String project, long nowMs) implements TrustCommand {
+        @Override
+        public int level() {
+            return ClusterLevel.PLATFORMS;
+        }
+
+        @Override
+        public Security change(Security before) {
+            return before.enrol(digest, name, project, nowMs);
+        }
+
+        @Override
+        public MetaTransition apply(MetaState state, ClusterImage image) {
+            boolean keyless =
+                    state.security()
+                            .filter(known -> known.trust().ofGateway(name).isEmpty())
+                            .isPresent();
+            if (keyless && image.gateways().containsKey(name)) {
+                MirachException taken = Security.nameTaken(name);
+                return MetaTransition.refuse(
+                        state, taken.code(), taken.getMessage(), taken.remedy());
+            }
+            return TrustCommand.super.apply(state, image);
+        }
+
+        @Override
+        public String described() {
+            return "key "
+                    + Trust.idOf(digest)
+                    + " for gateway "
+                    + name
+                    + " with the orders of "
+                    + project;
+        }
+    }
+
+    /** See {@link Security#renew}. */
+    record Renew(String digest, long nowMs) implements TrustCommand {
+        @Override
+        public int level() {
+            return ClusterLevel.PLATFORMS;
+        }
+
+        @Override
+        public Security change(Security before) {
+            return before.renew(digest, nowMs);
+        }
+
+        @Override
+        public String described() {
+            return "renew token " + Trust.idOf(digest);
+        }
+    }
+
     /** See {@link Security#revoke}. */
     record Revoke(String kind, String name) implements TrustCommand {
         @Override
@@ -170,6 +225,7 @@ public sealed interface TrustCommand extends MetaCommand {
 
     private static String described(Grant grant) {
         return (grant.role().word() + " " + grant.name() + " " + String.join(",", grant.projects()))
-                .strip();
+                        .strip()
+                + grant.ordersOf().map(project -> " with the orders of " + project).orElse("");
     }
 }

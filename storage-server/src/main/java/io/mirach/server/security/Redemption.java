@@ -63,6 +63,10 @@ public final class Redemption {
         return Caller.of(digest, grant, address);
     }
 
+    public boolean isOf(Caller caller) {
+        return digest.equals(caller.digest());
+    }
+
     public TrustCommand.Redeem command(long nowMs) {
         return new TrustCommand.Redeem(
                 Sha256.ofText(request.secret()), digest, request.name(), nowMs);

@@ -171,6 +171,8 @@ public final class TrustService {
     }
 
     /**
+     * A platform chooses the names of its gateways. As a host, a name could pose as a node to curl.
+     *
      * @param claimed the hosts that the machine names; only a node is believed
      */
     static String issue(
@@ -187,7 +189,12 @@ public final class TrustService {
                 key,
                 grant.role() == Role.NODE
                         ? claimed
-                        : Stream.concat(Stream.of(grant.name()), grant.hosts().stream()).toList(),
+                        : Stream.concat(
+                                        grant.ordersOf().isEmpty()
+                                                ? Stream.of(grant.name())
+                                                : Stream.empty(),
+                                        grant.hosts().stream())
+                                .toList(),
                 now,
                 doubt);
     }

@@ -100,7 +100,8 @@ class MetaRebuildTest {
         Trust newest =
                 known.trust()
                         .with("new", grant(Role.PROJECT_USER, "b"))
-                        .with("key", grant(Role.GATEWAY, "a", "b"));
+                        .with("key", grant(Role.GATEWAY, "a", "b"))
+                        .with("enrolled", Grant.forOrdersOf("b", "hv"));
         MetaState next = rebuilt(secured.with(known), Optional.of(newest));
         assertThat(next.security().orElseThrow().trust().grants())
                 .isEqualTo(known.trust().grants());

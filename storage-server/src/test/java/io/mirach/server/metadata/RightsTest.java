@@ -3,6 +3,8 @@ package io.mirach.server.metadata;
 import static io.mirach.server.metadata.Tenancy.ROOT;
 import static io.mirach.server.metadata.Tenancy.attach;
 import static io.mirach.server.metadata.Tenancy.create;
+import static io.mirach.server.metadata.Tenancy.enrol;
+import static io.mirach.server.metadata.Tenancy.enrolled;
 import static io.mirach.server.metadata.Tenancy.export;
 import static io.mirach.server.metadata.Tenancy.grant;
 import static io.mirach.server.metadata.Tenancy.invite;
@@ -299,5 +301,149 @@ class RightsTest {
                         MetaCommandCodec.describe(
                                 new TrustCommand.Secure(cluster.state.security().orElseThrow())))
                 .doesNotContain("revoked");
+    }
+
+    private Caller platform(String project) {
+        return join(
+                "token of " + project,
+                new Grant(
+                        Role.PLATFORM,
+                        project,
+                        List.of(project),
+                        List.of(),
+                        1000,
+                        Optional.empty(),
+                        Optional.of(1000L)));
+    }
+
+    private Caller enrolledBy(Caller platform) {
+        Caller gateway = enrolled("key", "hv");
+        cluster.order(platform, enrol(gateway, platform.name())).orThrow();
+        cluster.order(gateway, new NodeCommand.AddGateway(MetaFixtures.nvmeGateway("hv")))
+                .orThrow();
+        return gateway;
+    }
+
+    private ErrorCode codeOf(Caller caller, MetaCommand command) {
+        return cluster.order(caller, command).code();
+    }
+
+    @Test
+    void anEnrolledGatewayGetsNothingOfItsProjectWithoutAnOrder() {
+        Caller red = platform("red");
+        Caller gateway = enrolledBy(red);
+        cluster.restart();
+
+        assertThat(codeOf(gateway, attach(VM, gateway))).isEqualTo(ErrorCode.NO_SUCH_VOLUME);
+        assertThat(gateway.mayRead(cluster.image(), cluster.image().volumes().get(VM))).isFalse();
+
+        assertThat(codeOf(red, export(VM, "hv"))).isEqualTo(ErrorCode.OK);
+        assertThat(codeOf(gateway, attach(VM, gateway))).isEqualTo(ErrorCode.OK);
+    }
+
+    @Test
+    void nobodyOrdersAnotherProjectsVolumeAtAnEnrolledGateway() {
+        Caller blue = platform("blue");
+        enrolledBy(blue);
+        Caller red = platform("red");
+
+        for (MetaCommand order :
+                List.of(
+                        export(VM, "hv"),
+                        orderHost(),
+                        new AllOf(List.of(project("green"), orderHost())))) {
+            assertThat(codeOf(ROOT, order)).isEqualTo(ErrorCode.CONFLICT);
+            assertThat(codeOf(red, order)).isEqualTo(ErrorCode.NO_SUCH_GATEWAY);
+            assertThat(codeOf(blue, order)).isEqualTo(ErrorCode.NO_SUCH_VOLUME);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anEnrolledGatewayLosesAVolumeThatMovesAlsoIfAnOperatorOrderedIt(boolean forHost) {
+        Caller gateway = enrolledBy(platform("red"));
+        asRoot(forHost ? orderHost() : export(VM, "hv"));
+        cluster.order(
+                        gateway,
+                        forHost
+                                ? MetaFixtures.takeOver(access(), "nqn.host", "hv")
+                                : attach(VM, gateway))
+                .orThrow();
+
+        asRoot(move(VM, "blue"));
+
+        assertThat(access().unused()).isTrue();
+        assertThat(gateway.sees(cluster.image(), cluster.image().volumes().get(VM))).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"red", "blue"})
+    void aGatewayThatIsConfinedToAProjectKeepsOnlyItsOrders(String project) {
+        serving(ROOT);
+
+        join("second", Grant.forOrdersOf(project, "hv"));
+
+        assertThat(access().exports()).hasSize(project.equals("red") ? 1 : 0);
+    }
+
+    @Test
+    void aPlatformEnrolsAndRemovesOnlyItsOwnGateways() {
+        Caller red = platform("red");
+        enrolledBy(platform("blue"));
+        join("shared", grant(Role.GATEWAY, "shared", "red"));
+        asRoot(new NodeCommand.AddGateway(MetaFixtures.gateway("shared")));
+
+        assertThat(codeOf(red, enrol(enrolled("other", "other"), "blue")))
+                .isEqualTo(ErrorCode.FORBIDDEN);
+        for (String name : List.of("hv", "shared")) {
+            assertThat(codeOf(red, new NodeCommand.RemoveGateway(name)))
+                    .isEqualTo(ErrorCode.NO_SUCH_GATEWAY);
+            assertThat(codeOf(red, new NodeCommand.EvictGateway(name, "")))
+                    .isEqualTo(ErrorCode.NO_SUCH_GATEWAY);
+        }
+    }
+
+    @Test
+    void aKeyComesBackAfterItsPlatformHasRemovedItButNotAfterAnAdministrator() {
+        Caller red = platform("red");
+        Caller gateway = enrolledBy(red);
+
+        cluster.order(red, new NodeCommand.RemoveGateway("hv")).orThrow();
+        assertThat(codeOf(gateway, attach(VM, gateway))).isEqualTo(ErrorCode.UNAUTHENTICATED);
+        enrolledBy(red);
+
+        asRoot(new NodeCommand.RemoveGateway("hv"));
+        assertThat(codeOf(red, enrol(gateway, "red"))).isEqualTo(ErrorCode.FORBIDDEN);
+    }
+
+    @Test
+    void aProjectStaysWhileAGatewayTakesItsOrdersAndItsCodesGoWithIt() {
+        Caller late = enrolled("late", "late");
+        asRoot(
+                enrol(enrolled("key", "hv"), "blue"),
+                invite("code", Grant.forOrdersOf("blue", "late")));
+        MetaCommand removal = new VolumeCommand.RemoveProject("blue");
+        assertThat(codeOf(ROOT, removal)).isEqualTo(ErrorCode.CONFLICT);
+
+        asRoot(new TrustCommand.Revoke("gateway", "hv"), removal);
+        assertThat(codeOf(ROOT, enrol(enrolled("next", "next"), "blue")))
+                .isEqualTo(ErrorCode.NO_SUCH_PROJECT);
+
+        asRoot(project("blue"));
+        assertThat(codeOf(late, redeem("code", late))).isEqualTo(ErrorCode.UNAUTHENTICATED);
+    }
+
+    @Test
+    void aRenewedTokenKeepsItsAttachments() {
+        Caller red = platform("red");
+        cluster.order(red, attach(VM, red)).orThrow();
+        cluster.settle();
+        VolumeAccess before = access();
+
+        cluster.order(red, new TrustCommand.Renew(red.digest(), 500)).orThrow();
+        cluster.restart();
+
+        assertThat(cluster.trust().ofToken(red.digest(), 1400)).isPresent();
+        assertThat(access()).isEqualTo(before);
     }
 }

@@ -2,6 +2,8 @@ package io.mirach.server.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
+import io.mirach.admin.access.GrantRequest;
 import io.mirach.model.trust.AuditRecord;
 import io.mirach.model.trust.Caller;
 import io.mirach.model.trust.Grant;
@@ -9,6 +11,7 @@ import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Sha256;
 import io.mirach.model.trust.Trust;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.Json;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -173,5 +176,96 @@ class SecurityTest {
         assertThat(state.audit().after(0))
                 .extracting(AuditRecord::number)
                 .containsExactly(6L, 7L, 8L);
+    }
+
+    private ErrorCode enrol(String digest, String name, String project) {
+        return apply(new TrustCommand.Enrol(digest, name, project, 1));
+    }
+
+    @Test
+    void anEnrolmentTakesNoKeyAndNoNameOfAnother() {
+        String token = Sha256.ofText("token");
+        apply(new TrustCommand.AddToken(token, user(Role.VIEWER), 0));
+        apply(new NodeCommand.AddGateway(MetaFixtures.gateway("keyless")));
+        invite(new Grant(Role.GATEWAY, "invited", List.of(), List.of(), 0), false);
+        assertThat(enrol(KEY, "hv", "red")).isEqualTo(ErrorCode.OK);
+        apply(new NodeCommand.AddGateway(MetaFixtures.gateway("hv")));
+        Trust before = trust();
+
+        assertThat(enrol(KEY, "hv", "red")).as("repeated").isEqualTo(ErrorCode.OK);
+        assertThat(enrol(KEY, "hv", "blue")).isEqualTo(ErrorCode.CONFLICT);
+        for (String name : List.of("hv", "keyless", "invited")) {
+            assertThat(enrol(OTHER, name, "red")).as(name).isEqualTo(ErrorCode.CONFLICT);
+        }
+        String sameId = Trust.idOf(token) + "0".repeat(48);
+        for (String digest : List.of(KEY, token, CODE, sameId, Sha256.ofText("node"))) {
+            assertThat(enrol(digest, "free", "red")).as(digest).isEqualTo(ErrorCode.CONFLICT);
+        }
+        assertThat(trust()).isEqualTo(before);
+    }
+
+    /** With so many gateways for each of some projects. */
+    private void crowd(int each, String prefix, String... projects) {
+        Map<String, Grant> grants = new HashMap<>();
+        for (String project : projects) {
+            for (int i = 0; i < each; i++) {
+                grants.put(
+                        Sha256.ofText(project + i),
+                        Grant.forOrdersOf(project, prefix + project + i));
+            }
+        }
+        state = state.with(Security.of(new UUID(1, 1), true, FIRST.authority(), grants));
+    }
+
+    @Test
+    void platformsCannotFillTheTrust() {
+        crowd(Security.MAX_ENROLLED, "hv", "red");
+        assertThat(enrol(KEY, "hv", "red")).isEqualTo(ErrorCode.OVER_QUOTA);
+        assertThat(enrol(KEY, "hv", "blue")).isEqualTo(ErrorCode.OK);
+
+        crowd(800, "x".repeat(240), "red", "blue", "grey");
+        assertThat(enrol(KEY, "hv", "blue")).isEqualTo(ErrorCode.OVER_QUOTA);
+        assertThat(apply(new TrustCommand.AddToken(OTHER, user(Role.ADMIN), 0)))
+                .isEqualTo(ErrorCode.OK);
+    }
+
+    private long endAfterRenewalAt(long nowMs) {
+        assertThat(apply(new TrustCommand.Renew(KEY, nowMs))).isEqualTo(ErrorCode.OK);
+        return trust().grants().get(KEY).expiresAtMs();
+    }
+
+    @Test
+    void aRenewedTokenEndsOneLifeLaterAndOneThatHasEndedStaysSo() {
+        long lifeMs = DAY_MS / 2;
+        invite(GrantRequest.of(Role.PLATFORM, "cinder", "red").grantAt(0), false);
+        apply(new TrustCommand.Redeem(CODE, KEY, "", 7));
+
+        assertThat(endAfterRenewalAt(100)).isEqualTo(100 + lifeMs);
+        assertThat(endAfterRenewalAt(100)).isEqualTo(100 + lifeMs);
+        assertThat(endAfterRenewalAt(50)).as("an entry that was late").isEqualTo(100 + lifeMs);
+        assertThat(apply(new TrustCommand.Renew(KEY, 100 + lifeMs)))
+                .isEqualTo(ErrorCode.UNAUTHENTICATED);
+
+        apply(new TrustCommand.Revoke("user", "cinder"));
+        assertThat(apply(new TrustCommand.Renew(KEY, 200))).isEqualTo(ErrorCode.UNAUTHENTICATED);
+    }
+
+    @Test
+    void olderReleasesGetNothingOfPlatforms() throws JsonProcessingException {
+        Grant platform = GrantRequest.of(Role.PLATFORM, "cinder", "red").grantAt(0);
+        assertThat(
+                        List.<MetaCommand>of(
+                                new TrustCommand.AddToken(KEY, platform, 0),
+                                Tenancy.invite("code", platform),
+                                Tenancy.invite("code", Grant.forOrdersOf("red", "hv")),
+                                new TrustCommand.Enrol(KEY, "hv", "red", 0),
+                                new TrustCommand.Renew(KEY, 0)))
+                .allMatch(command -> command.level() == 4);
+
+        Grant older = GrantRequest.of(Role.VIEWER, "vic").grantAt(0);
+        assertThat(new TrustCommand.AddToken(KEY, older, 0).level()).isEqualTo(3);
+        assertThat(Json.mapper().readTree(Json.mapper().writeValueAsString(older)).fieldNames())
+                .toIterable()
+                .containsExactlyInAnyOrder("role", "name", "projects", "hosts", "expiresAtMs");
     }
 }

@@ -72,6 +72,15 @@ final class Tenancy {
         return new Grant(role, name, List.of(projects), List.of(), role.isUser() ? 1000 : 0);
     }
 
+    static MetaCommand enrol(Caller gateway, String project) {
+        return new TrustCommand.Enrol(gateway.digest(), gateway.name(), project, 1);
+    }
+
+    /** A gateway as it calls once its key is enrolled. */
+    static Caller enrolled(String key, String name) {
+        return Caller.of(Sha256.ofText(key), grant(Role.GATEWAY, name), "");
+    }
+
     static MetaCommand invite(String code, Grant grant) {
         return new TrustCommand.Invite(Sha256.ofText(code), new Invitation(grant, 0, true, ""));
     }

@@ -3,6 +3,8 @@ package io.mirach.server.metadata;
 import static io.mirach.server.metadata.Tenancy.ROOT;
 import static io.mirach.server.metadata.Tenancy.attach;
 import static io.mirach.server.metadata.Tenancy.create;
+import static io.mirach.server.metadata.Tenancy.enrol;
+import static io.mirach.server.metadata.Tenancy.enrolled;
 import static io.mirach.server.metadata.Tenancy.export;
 import static io.mirach.server.metadata.Tenancy.grant;
 import static io.mirach.server.metadata.Tenancy.invite;
@@ -26,6 +28,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -101,15 +104,50 @@ class TenantsModelTest {
         String project = any(PROJECTS);
         String gateway = any(GATEWAYS);
         VolumeId volume = anyVolume();
-        return switch (random.nextInt(12)) {
+        return switch (random.nextInt(13)) {
             case 0, 1, 2 -> asRoot(project(project), () -> projects.putIfAbsent(project, ++drawn));
-            case 3, 4 -> admit(grant(Role.PROJECT_ADMIN, project, project));
-            case 5, 6 -> admit(grant(Role.GATEWAY, gateway, project));
+            case 3, 4 -> admit(grant(Role.PLATFORM, project, project));
+            case 5 -> admit(grant(Role.GATEWAY, gateway, project));
+            case 6 -> admit(Grant.forOrdersOf(project, gateway));
             case 7, 8 ->
                     asRoot(move(volume, project), () -> volumes.put(volume, projects.get(project)));
             case 9 -> random.nextBoolean() ? revoke("gateway", gateway) : revoke("user", project);
             case 10 -> asRoot(new NodeCommand.EvictGateway(gateway, "lost"), () -> forget(gateway));
+            case 11 -> () -> orderAtConfined(volume, gateway);
             default -> () -> dissolve(project);
+        };
+    }
+
+    /** Root may give any volume to other gateways, which the model has no owner for. */
+    private void orderAtConfined(VolumeId volume, String gateway) {
+        if (cluster.trust().ofGateway(gateway).flatMap(Grant::ordersOf).isPresent()) {
+            done(ROOT, export(volume, gateway));
+        }
+    }
+
+    private static String projectOf(Grant grant) {
+        return grant.namedProjects().findFirst().orElseThrow();
+    }
+
+    private Runnable enrolment(Caller platform, String project) {
+        Caller gateway = enrolled("key " + ++drawn, any(GATEWAYS));
+        return () -> {
+            if (done(platform, enrol(gateway, project))) {
+                callers.add(gateway);
+                trusted.put(gateway.digest(), trusted.get(platform.digest()));
+                done(gateway, new NodeCommand.AddGateway(MetaFixtures.gateway(gateway.name())));
+            }
+        };
+    }
+
+    private Runnable removal(Caller platform, String gateway) {
+        return () -> {
+            Optional<String> key = cluster.trust().keyOf(Role.GATEWAY, gateway);
+            if (done(platform, new NodeCommand.EvictGateway(gateway, "gone"))) {
+                assertThat(key.map(trusted::remove))
+                        .as("%s removed %s", platform, gateway)
+                        .contains(trusted.get(platform.digest()));
+            }
         };
     }
 
@@ -127,7 +165,7 @@ class TenantsModelTest {
         return () -> {
             String code = "code" + ++drawn;
             Caller caller = Caller.of(Sha256.ofText("key of " + code), grant, "");
-            int owner = projects.getOrDefault(grant.projects().get(0), 0);
+            int owner = projects.getOrDefault(projectOf(grant), 0);
             done(ROOT, invite(code, grant));
             underWay.add(
                     () -> {
@@ -150,7 +188,9 @@ class TenantsModelTest {
     private void dissolve(String project) {
         if (random.nextInt(4) > 0) {
             for (Caller caller : callers) {
-                if (caller.projects().contains(project)
+                Grant grant = cluster.trust().grants().get(caller.digest());
+                if (grant != null
+                        && projectOf(grant).equals(project)
                         && trusted.remove(caller.digest()) != null) {
                     done(
                             ROOT,
@@ -170,6 +210,11 @@ class TenantsModelTest {
 
     private Runnable ofCaller() {
         Caller caller = recent(callers);
+        if (caller.role() == Role.PLATFORM && random.nextInt(5) == 0) {
+            return random.nextBoolean()
+                    ? enrolment(caller, any(PROJECTS))
+                    : removal(caller, any(GATEWAYS));
+        }
         VolumeId volume = anyVolume();
         MetaCommand command =
                 switch (caller.role() == Role.GATEWAY ? 0 : random.nextInt(10)) {
@@ -222,7 +267,7 @@ class TenantsModelTest {
                             Caller caller = Caller.of(digest, grant, "");
                             assertThat(trusted.get(digest))
                                     .as("the project of %s", grant)
-                                    .isEqualTo(projects.get(grant.projects().get(0)));
+                                    .isEqualTo(projects.get(projectOf(grant)));
                             assertThat(image.volumes().values())
                                     .as("what %s sees", grant)
                                     .noneMatch(

@@ -229,6 +229,21 @@ class PermissionsIT {
     }
 
     @Test
+    void aPlatformsGatewayGetsOnlyWhatItOrdersThere() throws Exception {
+        new PlatformRights(cluster, "cloud").checkGateways();
+    }
+
+    @Test
+    void aPlatformSeesTheSpaceWithinItsQuota() {
+        new PlatformRights(cluster, "small").checkCapacity();
+    }
+
+    @Test
+    void aPlatformThatRenewsItsTokenOutlivesItsEnd() throws Exception {
+        new PlatformRights(cluster, "lasting").checkRenewal();
+    }
+
+    @Test
     void aGatewayGetsAtNothingButWhatIsOrderedThere() throws Exception {
         create(cluster.admin(), "mine", VolumeLabels.DEFAULT_PROJECT);
         create(cluster.admin(), "theirs", VolumeLabels.DEFAULT_PROJECT);

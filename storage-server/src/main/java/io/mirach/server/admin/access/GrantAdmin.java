@@ -6,13 +6,17 @@ import io.mirach.admin.access.AuthorityView;
 import io.mirach.admin.access.ClientRequest;
 import io.mirach.admin.access.ClientView;
 import io.mirach.admin.access.CodeView;
+import io.mirach.admin.access.EnrolRequest;
 import io.mirach.admin.access.GrantRequest;
 import io.mirach.admin.access.JoinRequest;
 import io.mirach.admin.access.JoinView;
+import io.mirach.admin.access.KeyRequest;
+import io.mirach.admin.access.RenewalView;
 import io.mirach.admin.access.RotateRequest;
 import io.mirach.admin.access.TokenView;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.StorageNode;
+import io.mirach.model.trust.Caller;
 import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Sha256;
@@ -24,6 +28,7 @@ import io.mirach.server.admin.node.NodeAdmin;
 import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.metadata.Authority;
 import io.mirach.server.metadata.Invitation;
+import io.mirach.server.metadata.Rights;
 import io.mirach.server.metadata.Security;
 import io.mirach.server.metadata.TrustCommand;
 import io.mirach.server.security.Certificates;
@@ -93,13 +98,9 @@ public final class GrantAdmin {
     }
 
     private Grant checked(GrantRequest request) {
-        for (String project : request.projects()) {
-            if (!project.equals(Grant.ALL_PROJECTS) && !leader.image().hasProject(project)) {
-                throw new MirachException(
-                        ErrorCode.NO_SUCH_PROJECT, "there is no project '" + project + "'");
-            }
-        }
-        return request.grantAt(clock.millis());
+        Grant grant = request.grantAt(clock.millis());
+        Rights.requireProjects(grant, leader.image());
+        return grant;
     }
 
     public TokenView createToken(GrantRequest request) {
@@ -115,6 +116,37 @@ public final class GrantAdmin {
         long version = leader.changeTrust(new TrustCommand.AddToken(digest, grant, clock.millis()));
         return new TokenView(
                 new Token(version, secret).text(), Trust.idOf(digest), grant.expiresAtMs());
+    }
+
+    public RenewalView renewOwnToken() {
+        leader.security();
+        String digest = leader.caller().digest();
+        leader.changeTrust(new TrustCommand.Renew(digest, clock.millis()));
+        return Optional.ofNullable(leader.security().trust().grants().get(digest))
+                .map(grant -> new RenewalView(grant.expiresAtMs()))
+                .orElseThrow(
+                        () ->
+                                new MirachException(
+                                        ErrorCode.UNAUTHENTICATED,
+                                        "the token was revoked meanwhile"));
+    }
+
+    public void enrol(EnrolRequest request) {
+        leader.security();
+        String project =
+                request.project()
+                        .or(leader.caller()::tenant)
+                        .orElseThrow(
+                                () ->
+                                        new MirachException(
+                                                        ErrorCode.INVALID_ARGUMENT,
+                                                        "project is needed: whose orders the gateway is to take")
+                                                .withRemedy(
+                                                        "name it, or call with the token of that project's platform"));
+        leader.requireLevel(ClusterLevel.PLATFORMS, "enrolling a gateway");
+        leader.changeTrust(
+                new TrustCommand.Enrol(
+                        request.keySha256(), request.name(), project, clock.millis()));
     }
 
     public ClientView certifyClient(ClientRequest request) {
@@ -154,6 +186,28 @@ public final class GrantAdmin {
                                 leader.security(), leader.caller().address(), clock.millis()),
                         "POST " + Routes.JOIN);
         invited.changeTrust(redemption.command(clock.millis()));
+        return welcome(invited, redemption);
+    }
+
+    /** What a code would give, to a machine whose key is trusted already. */
+    public JoinView joinByKey(KeyRequest request) {
+        Caller caller = leader.caller();
+        Redemption own =
+                new Redemption(
+                        new JoinRequest(
+                                "",
+                                caller.name(),
+                                request.publicKey(),
+                                List.of(),
+                                Optional.empty()));
+        if (!own.isOf(caller)) {
+            throw new MirachException(
+                    ErrorCode.FORBIDDEN, "a certificate is for the key of the connection");
+        }
+        return welcome(leader, own);
+    }
+
+    private JoinView welcome(MetaLeader invited, Redemption redemption) {
         Security security = leader.security();
         JoinView answer =
                 redemption.answer(
@@ -221,7 +275,8 @@ public final class GrantAdmin {
                 grant.name(),
                 grant.projects(),
                 expiresAtMs,
-                outdated);
+                outdated,
+                grant.ordersOf());
     }
 
     /**

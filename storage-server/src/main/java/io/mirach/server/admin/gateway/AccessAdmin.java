@@ -70,7 +70,9 @@ public final class AccessAdmin {
         ClusterImage image = leader.readyImage();
         Volume volume = named.in(image);
         String gateway =
-                request.gateway().isPresent() ? request.gateway().get() : gatewayAdmin.only(image);
+                request.gateway().isPresent()
+                        ? request.gateway().get()
+                        : gatewayAdmin.only(image, volume);
         if (leader.caller().tenant().isPresent() && !image.gateways().containsKey(gateway)) {
             throw new MirachException(
                             ErrorCode.NO_SUCH_GATEWAY,

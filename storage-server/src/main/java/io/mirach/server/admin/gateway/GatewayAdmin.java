@@ -15,8 +15,10 @@ import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.metadata.AccessCommand;
 import io.mirach.server.metadata.NodeCommand;
+import io.mirach.server.metadata.Rights;
 import io.mirach.server.metadata.TrustCommand;
 import java.util.List;
+import java.util.Set;
 
 /** What administrators do with gateways; on the meta leader. Blocks. Thread-safe. */
 public final class GatewayAdmin {
@@ -38,11 +40,31 @@ public final class GatewayAdmin {
                 : all.stream().map(GatewayView::withoutEnded).toList();
     }
 
-    /** The gateway that is meant if none is named: the only one, or the only one that is up. */
-    String only(ClusterImage image) throws InterruptedException {
-        List<String> known = image.gateways().keySet().stream().sorted().toList();
+    /**
+     * The gateway that is meant for a volume if none is named: the only one that may get it, or the
+     * only such one that is up.
+     */
+    String only(ClusterImage image, Volume volume) throws InterruptedException {
+        Set<String> excluded =
+                leader.state()
+                        .security()
+                        .map(
+                                security ->
+                                        security.trust()
+                                                .gateways(
+                                                        grant -> grant.excludes(volume.project())))
+                        .orElse(Set.of());
+        List<String> known =
+                image.gateways().keySet().stream()
+                        .filter(name -> !excluded.contains(name))
+                        .sorted()
+                        .toList();
         if (known.isEmpty()) {
-            throw new MirachException(ErrorCode.NO_SUCH_GATEWAY, "no gateway is known")
+            throw new MirachException(
+                            ErrorCode.NO_SUCH_GATEWAY,
+                            excluded.isEmpty() || image.gateways().isEmpty()
+                                    ? "no gateway is known"
+                                    : "no gateway takes the orders of project " + volume.project())
                     .withRemedy(
                             leader.caller()
                                     .tenant()
@@ -91,13 +113,17 @@ public final class GatewayAdmin {
     public void remove(String name, boolean force) throws InterruptedException {
         ClusterImage image = leader.readyImage();
         boolean registered = image.gateways().containsKey(name);
+        boolean tenant = leader.caller().role().isTenant();
+        if (tenant) {
+            Rights.requireRemovable(leader.caller(), name, leader.security().trust());
+        }
         TrustCommand revocation = new TrustCommand.Revoke(Role.GATEWAY.kind(), name);
         boolean trusted =
                 leader.state()
                         .security()
                         .filter(known -> !revocation.change(known).equals(known))
                         .isPresent();
-        if (!registered && !(trusted && leader.caller().may(Permission.GRANT))) {
+        if (!registered && !tenant && !(trusted && leader.caller().may(Permission.GRANT))) {
             throw new MirachException(
                             ErrorCode.NO_SUCH_GATEWAY, "no gateway is named '" + name + "'")
                     .withRemedy("mirach gateway ls");
@@ -106,8 +132,14 @@ public final class GatewayAdmin {
         if (!force) {
             requireGone(image, name);
         }
-        String why = "an operator removed gateway " + name + " by force";
-        if (force && leader.level().inForce() >= ClusterLevel.CHECKS_AT_APPLY) {
+        String why =
+                (tenant ? "its platform" : "an operator")
+                        + " removed gateway "
+                        + name
+                        + " by force";
+        // If it announced itself just before losing its key, a tenant could not remove the rest.
+        if ((force || (tenant && !registered))
+                && leader.level().inForce() >= ClusterLevel.CHECKS_AT_APPLY) {
             leader.change(new NodeCommand.EvictGateway(name, why));
             return;
         }

@@ -64,7 +64,7 @@ public record HostAdmin(
                                         host,
                                         request.mode(),
                                         request.gateways().isEmpty()
-                                                ? List.of(gatewayAdmin.only(image))
+                                                ? List.of(gatewayAdmin.only(image, named.in(image)))
                                                 : request.gateways(),
                                         request.addresses(),
                                         UUID.randomUUID(),

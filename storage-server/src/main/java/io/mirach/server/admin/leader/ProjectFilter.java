@@ -6,13 +6,13 @@ import io.mirach.model.Gateway;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeTable;
-import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Trust;
 import io.mirach.server.metadata.MetaState;
 import java.lang.ref.SoftReference;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -21,12 +21,14 @@ import java.util.stream.Stream;
  * API read the map through it, so none can forget to. For one request; confined to its thread.
  */
 final class ProjectFilter {
-    private record Cut(ClusterImage whole, ClusterImage part) {}
+    private record Cut(
+            ClusterImage whole, long trustVersion, Set<String> gateways, ClusterImage part) {}
 
     private static final int PROJECTS_KEPT = 32;
 
     // Shared by all requests, and guarded by itself. Only the volumes that changed since a
-    // project's last cut are looked at. The references are soft, since a cut holds an old map.
+    // project's last cut are looked at, and the grants only if the trust has changed. The
+    // references are soft, since a cut holds an old map.
     private final Map<String, SoftReference<Cut>> recent;
     private final Optional<String> project;
     private Optional<Cut> last = Optional.empty();
@@ -56,8 +58,9 @@ final class ProjectFilter {
             Trust trust = state.security().orElseThrow().trust();
             Cut before =
                     recall(project.get())
-                            .orElseGet(() -> new Cut(whole.topology(), whole.topology()));
-            last = Optional.of(new Cut(whole, cut(before, whole, trust, project.get())));
+                            .orElseGet(
+                                    () -> new Cut(whole.topology(), 0, Set.of(), whole.topology()));
+            last = Optional.of(cut(before, whole, trust, project.get()));
             remember(project.get(), last.get());
         }
         return last.get().part();
@@ -78,7 +81,7 @@ final class ProjectFilter {
         }
     }
 
-    private static ClusterImage cut(Cut before, ClusterImage whole, Trust trust, String project) {
+    private static Cut cut(Cut before, ClusterImage whole, Trust trust, String project) {
         VolumeTable volumes = before.part().volumes();
         AccessTable access = before.part().access();
         for (VolumeId id : whole.volumesChangedSince(before.whole())) {
@@ -97,15 +100,20 @@ final class ProjectFilter {
                 access = access.without(id);
             }
         }
+        Set<String> names =
+                trust.version() == before.trustVersion()
+                        ? before.gateways()
+                        : trust.gateways(grant -> grant.serves(project));
         Map<String, Gateway> gateways =
-                trust.grants().values().stream()
-                        .filter(grant -> grant.role() == Role.GATEWAY && grant.covers(project))
-                        .flatMap(grant -> Stream.ofNullable(whole.gateways().get(grant.name())))
+                names.stream()
+                        .flatMap(name -> Stream.ofNullable(whole.gateways().get(name)))
                         .collect(Collectors.toMap(Gateway::name, gateway -> gateway));
-        return whole.topology()
-                .with(volumes)
-                .with(access)
-                .withGateways(gateways)
-                .withProjects(Map.of(project, whole.project(project)));
+        ClusterImage part =
+                whole.topology()
+                        .with(volumes)
+                        .with(access)
+                        .withGateways(gateways)
+                        .withProjects(Map.of(project, whole.project(project)));
+        return new Cut(whole, trust.version(), names, part);
     }
 }

@@ -12,6 +12,8 @@ import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeLabels;
 import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.MetaState;
+import io.mirach.server.metadata.MetaTransition;
+import io.mirach.server.metadata.TrustCommand;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -69,5 +71,21 @@ class ProjectFilterTest {
             case 2 -> image.with(image.access().without(id));
             default -> image.with(image.volumes().with(volume));
         };
+    }
+
+    @Test
+    void aTenantsGatewaysFollowTheTrustWhileTheMapStays() {
+        MetaState state = MetaFixtures.secured(ClusterLevel.NEWEST, true);
+        ClusterImage whole =
+                state.image().orElseThrow().withGateways(Map.of("hv", MetaFixtures.gateway("hv")));
+        ProjectFilter shared = new ProjectFilter();
+        assertThat(shared.forRequest(Optional.of("red")).of(whole, state).gateways()).isEmpty();
+
+        MetaState enrolled =
+                MetaTransition.apply(state, new TrustCommand.Enrol("key", "hv", "red", 0)).next();
+
+        assertThat(shared.forRequest(Optional.of("red")).of(whole, enrolled).gateways())
+                .containsOnlyKeys("hv");
+        assertThat(shared.forRequest(Optional.of("blue")).of(whole, enrolled).gateways()).isEmpty();
     }
 }

@@ -94,7 +94,7 @@ class OpenApiTest {
     void rolesAreThoseThatAClusterWasSeenToLetIn() throws IOException {
         List<String> columns =
                 List.of(
-                        "viewer operator admin project-user project-admin auditor gateway node client local stranger"
+                        "viewer operator admin project-user project-admin platform auditor gateway node client local stranger"
                                 .split(" "));
         List<String[]> rows = rowsOf("permissions.md", "[A-Z]+ /\\S+");
         assertThat(rows).hasSameSizeAs(TABLE);
@@ -197,7 +197,7 @@ class OpenApiTest {
             case "path" -> "/disks/4";
             case "host" -> "nqn.2026-01.com.example:host7";
             case "snapshots" -> "db@monday";
-            case "digest" -> "0".repeat(64);
+            case "digest", "keySha256" -> "0".repeat(64);
             case "publicKey" -> {
                 var keys = KeyPairGenerator.getInstance("EC");
                 keys.initialize(256);
