@@ -21,6 +21,14 @@ import { projectChoices } from "../volumes/actions/targets.js";
 
 const KINDS = { TOKEN: "Token", CODE: "Unused code", KEY: "Key" };
 
+/** @param {Access} access */
+function reach({ projects, ordersOf }) {
+  if (ordersOf) {
+    return `orders of ${ordersOf}`;
+  }
+  return projects.includes("*") ? "all projects" : someOf(projects, 3);
+}
+
 /** @param {PageProps} props */
 export function UsersPage({ top }) {
   /** @type {Polled<Access[]>} */
@@ -34,8 +42,7 @@ export function UsersPage({ top }) {
           { title: "Name", cell: ({ name }) => strong(name) },
           {
             title: "Role",
-            cell: ({ role, projects }) =>
-              div({ class: "named" }, span(role), quiet(projects.includes("*") ? "all projects" : someOf(projects, 3))),
+            cell: (each) => div({ class: "named" }, span(each.role), quiet(reach(each))),
           },
           { title: "Proof", look: "medium", cell: ({ kind }) => KINDS[kind] },
           { title: "Id", look: "wide", cell: ({ id }) => quiet(code(id)) },

@@ -7,6 +7,8 @@ export type Permission =
   | "SEE_VOLUMES"
   | "CHANGE_VOLUMES"
   | "PURGE"
+  | "LIMIT"
+  | "ENROL"
   | "MAINTAIN"
   | "ADMINISTER"
   | "SEE_ACCESS"
@@ -206,6 +208,7 @@ export type Access = {
   role: string;
   name: string;
   projects: string[];
+  ordersOf?: string;
   expiresAtMs: number;
 };
 export type AuditRecord = {
