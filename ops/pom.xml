@@ -138,6 +138,10 @@
                   </includes>
                 </resource>
                 <resource>
+                  <directory>${project.basedir}/guest</directory>
+                  <targetPath>chaos/guest</targetPath>
+                </resource>
+                <resource>
                   <directory>${project.basedir}/../docs</directory>
                   <targetPath>docs</targetPath>
                   <includes>

@@ -134,10 +134,11 @@ final class ChaosRun {
             HostNames.useHere(settings.folder());
         }
         Optional<String> onlyLoopback = NamespaceNetwork.unavailable();
+        int machines = settings.nodes() + Workloads.machines(settings.workload());
         Network network =
                 onlyLoopback.isEmpty()
-                        ? NamespaceNetwork.create(settings.nodes())
-                        : new LoopbackNetwork(settings.nodes(), onlyLoopback.get());
+                        ? NamespaceNetwork.create(machines)
+                        : new LoopbackNetwork(machines, onlyLoopback.get());
         return new Cluster(
                 network,
                 settings.nodes(),

@@ -1,6 +1,7 @@
 package io.mirach.ops.chaos;
 
 import io.mirach.ops.chaos.cluster.Cluster;
+import io.mirach.ops.chaos.cluster.Guest;
 import io.mirach.ops.chaos.cluster.MountedVolume;
 import io.mirach.ops.chaos.fault.Fault;
 import io.mirach.ops.chaos.history.History;
@@ -10,6 +11,7 @@ import io.mirach.ops.chaos.workload.JournalWorkload;
 import io.mirach.ops.chaos.workload.ReconnectsWorkload;
 import io.mirach.ops.chaos.workload.SqliteWorkload;
 import io.mirach.ops.chaos.workload.Workload;
+import io.mirach.ops.chaos.workload.nvme.NvmeWorkload;
 import io.mirach.ops.chaos.workload.registers.RegistersWorkload;
 import io.mirach.ops.chaos.workload.snapshots.SnapshotsWorkload;
 import io.mirach.protocol.ErrorCode;
@@ -56,7 +58,9 @@ final class Workloads {
                             "fio-verify",
                             FioVerifyWorkload.class,
                             FioVerifyWorkload::unavailable,
-                            (cluster, history, random) -> new FioVerifyWorkload(cluster)));
+                            (cluster, history, random) -> new FioVerifyWorkload(cluster)),
+                    nvme("6.1"),
+                    nvme("6.12"));
 
     private interface Maker {
         Workload make(Cluster cluster, History history, Random random);
@@ -69,6 +73,19 @@ final class Workloads {
             Maker maker) {}
 
     private Workloads() {}
+
+    private static Kind nvme(String series) {
+        return new Kind(
+                "nvme-" + series,
+                NvmeWorkload.class,
+                () -> Guest.unavailable(series),
+                (cluster, history, random) -> new NvmeWorkload(cluster, history, series));
+    }
+
+    /** How many machines it needs in the network, beside the nodes. */
+    static int machines(String name) {
+        return find(name).type() == NvmeWorkload.class ? Guest.CARDS : 0;
+    }
 
     static List<String> names() {
         return ALL.stream().map(Kind::name).toList();

@@ -36,7 +36,7 @@ record GuestImage(String kernelVersion, Path initramfs) {
                                 "-initrd",
                                 initramfs.toString(),
                                 "-append",
-                                "console=ttyS0 quiet panic=-1 mirach.step=" + step));
+                                "console=ttyS0 quiet panic=-1 no_timer_check mirach.step=" + step));
         words.addAll(List.of(more));
         return words;
     }

@@ -18,6 +18,10 @@ import io.mirach.ops.chaos.history.Violation;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
 import io.mirach.tls.Credentials;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -54,6 +58,7 @@ public final class Cluster implements AutoCloseable {
     // Closed by any thread.
     private final List<Gateway> gateways = new CopyOnWriteArrayList<>();
     private final List<MountedVolume> mounts = new CopyOnWriteArrayList<>();
+    private final List<Guest> guests = new CopyOnWriteArrayList<>();
     private final CliClock clock;
     private final Map<String, Credentials> joined = new HashMap<>();
     // Of a closed cluster, once it is formed.
@@ -117,12 +122,38 @@ public final class Cluster implements AutoCloseable {
 
     /** A gateway to this cluster, not started yet; it ends with the cluster. */
     public Gateway newGateway() {
-        Gateway gateway = new Gateway(equipment.launcher(), equipment.folder(), endpoints());
+        return newGateway(Gateway.NAME, List.of(), equipment.folder(), Optional.empty());
+    }
+
+    /**
+     * The same for NVMe/TCP, with a folder of its name.
+     *
+     * @param machine its number in the network, which no node has
+     */
+    public Gateway newGateway(String name, int machine, URI nvme) {
+        try {
+            Path folder = Files.createDirectory(equipment.folder().resolve(name));
+            return newGateway(name, network.commandPrefix(machine), folder, Optional.of(nvme));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private Gateway newGateway(String name, List<String> machine, Path folder, Optional<URI> nvme) {
+        Gateway gateway =
+                new Gateway(name, machine, equipment.launcher(), folder, endpoints(), nvme);
         gateways.add(gateway);
         if (isClosed()) {
-            Joining.joinGateway(admin, Gateway.NAME, gateway.stateDir());
+            Joining.joinGateway(admin, name, gateway.stateDir());
         }
         return gateway;
+    }
+
+    /** Begins to boot; it ends with the cluster. */
+    public Guest newGuest(String kernel) {
+        Guest guest = new Guest(equipment.launcher(), equipment.folder(), kernel);
+        guests.add(guest);
+        return guest;
     }
 
     /** For a client in this process that stands for the gateway of that name. */
@@ -425,6 +456,7 @@ public final class Cluster implements AutoCloseable {
     /** Ends all at once; their data stays. */
     @Override
     public void close() {
+        guests.forEach(Guest::close);
         mounts.forEach(MountedVolume::close);
         gateways.forEach(Gateway::close);
         nodes.forEach(ClusterNode::destroy);

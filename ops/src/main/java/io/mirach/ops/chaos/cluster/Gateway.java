@@ -6,21 +6,24 @@ import io.mirach.raft.LoopbackPorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.StandardProtocolFamily;
+import java.net.URI;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
 /**
- * A gateway as a process of its own, which offers volumes over NBD by a unix socket and TCP.
- * Confined to one thread, except {@link #uri} and {@link #close}.
+ * A gateway as a process of its own, which offers volumes over NBD by a unix socket and TCP, and
+ * perhaps over NVMe/TCP. Confined to one thread, except {@link #uri} and {@link #close}.
  */
 public final class Gateway implements AutoCloseable {
     static final String NAME = "chaos-gateway";
-    private static final String FILES = "gateway";
 
+    private final String name;
+    private final List<String> machine;
     private final Path launcher;
     private final Path config;
     private final Path log;
@@ -32,14 +35,23 @@ public final class Gateway implements AutoCloseable {
     private boolean closed;
 
     /**
+     * @param machine what to put before a command so that it runs where the gateway does
      * @param folder for its configuration, state, log and socket
      * @param endpoints of the nodes' HTTP
      */
-    Gateway(Path launcher, Path folder, List<String> endpoints) {
+    Gateway(
+            String name,
+            List<String> machine,
+            Path launcher,
+            Path folder,
+            List<String> endpoints,
+            Optional<URI> nvme) {
+        this.name = name;
+        this.machine = machine;
         this.launcher = launcher;
-        this.config = folder.resolve(FILES + ".yaml");
-        this.log = folder.resolve(FILES + ".log");
-        this.stateDir = folder.resolve(FILES);
+        this.config = folder.resolve("gateway.yaml");
+        this.log = folder.resolve("gateway.log");
+        this.stateDir = folder.resolve("gateway");
         this.socket = folder.resolve("nbd.sock");
         try {
             Files.writeString(
@@ -47,15 +59,25 @@ public final class Gateway implements AutoCloseable {
                     """
                     name: %s
                     endpoints: [%s]
-                    listen: ["unix://%s", "tcp://127.0.0.1:%d"]
+                    listen: ["unix://%s", "tcp://127.0.0.1:%d"%s]
                     state-dir: %s
                     auto-attach: true
                     limits: {threads: 4}
                     """
-                            .formatted(NAME, String.join(", ", endpoints), socket, port, stateDir));
+                            .formatted(
+                                    name,
+                                    String.join(", ", endpoints),
+                                    socket,
+                                    port,
+                                    nvme.map(uri -> ", \"" + uri + "\"").orElse(""),
+                                    stateDir));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    public String name() {
+        return name;
     }
 
     Path stateDir() {
@@ -86,15 +108,10 @@ public final class Gateway implements AutoCloseable {
     }
 
     public void start() {
-        ProcessBuilder builder =
-                ClusterNode.inBackground(
-                        List.of(
-                                launcher.toString(),
-                                "gateway",
-                                "start",
-                                "--config",
-                                config.toString()),
-                        log);
+        List<String> command = new ArrayList<>(machine);
+        command.addAll(
+                List.of(launcher.toString(), "gateway", "start", "--config", config.toString()));
+        ProcessBuilder builder = ClusterNode.inBackground(command, log);
         try {
             synchronized (this) {
                 if (closed) {
@@ -118,6 +135,31 @@ public final class Gateway implements AutoCloseable {
                                             + "; see "
                                             + log);
                         });
+    }
+
+    /** SIGSTOP. */
+    public void pause() {
+        Shell.run("kill", "-STOP", pid());
+    }
+
+    /** SIGCONT. */
+    public void resume() {
+        Shell.run("kill", "-CONT", pid());
+    }
+
+    private String pid() {
+        return Long.toString(process.orElseThrow().pid());
+    }
+
+    /** The most that waits to be read in one of its connections at that port. */
+    public long unreadBytes(int localPort) {
+        List<String> command = new ArrayList<>(machine);
+        command.addAll(List.of("ss", "-Htn", "sport", "=", ":" + localPort));
+        return Shell.run(command.toArray(String[]::new))
+                .lines()
+                .mapToLong(line -> Long.parseLong(line.split(" +", -1)[1]))
+                .max()
+                .orElse(0);
     }
 
     /** kill -9; returns when it is gone. */

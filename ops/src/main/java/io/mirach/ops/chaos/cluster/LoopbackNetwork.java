@@ -39,6 +39,11 @@ public final class LoopbackNetwork implements Network {
     }
 
     @Override
+    public String ownAddress() {
+        return "127.0.0.1";
+    }
+
+    @Override
     public List<String> commandPrefix(int node) {
         return List.of();
     }

@@ -168,6 +168,11 @@ public final class NamespaceNetwork implements Network {
     }
 
     @Override
+    public String ownAddress() {
+        return ip(HOST, Plane.NATIVE);
+    }
+
+    @Override
     public List<String> commandPrefix(int node) {
         // Not "ip netns exec": its mount namespace may hide a disk that is mounted later.
         return List.of("nsenter", "--net=/var/run/netns/" + namespace(node));

@@ -23,6 +23,9 @@ public interface Network extends AutoCloseable {
 
     String raftAddress(int node);
 
+    /** The IP address from which the nodes see this process connect. */
+    String ownAddress();
+
     /** What to put before a command so that it runs as that node. */
     List<String> commandPrefix(int node);
 

@@ -58,7 +58,13 @@ public final class Faults {
                 TakeOver.byAnother(),
                 TakeOver.byMigration(),
                 TakeOver.bySharing(),
-                new KillGateway());
+                new KillGateway(),
+                BrokenPath.onlyOneKilled(),
+                BrokenPath.killed(),
+                BrokenPath.stopped(),
+                BrokenPath.cutOff(),
+                BrokenPath.hungWrite(),
+                BrokenPath.withdrawn());
     }
 
     /**

@@ -190,6 +190,11 @@ public final class History {
         return longest;
     }
 
+    /** For {@link #takeLongestWriteNanos}, of a client whose calls are not recorded. */
+    public synchronized void unrecordedWriteTook(long nanos) {
+        longestWriteNanos = Math.max(longestWriteNanos, nanos);
+    }
+
     /** All that ended, and the writes that did not (yet). */
     synchronized List<Operation> operations() {
         List<Operation> all = new ArrayList<>(ended);

@@ -1,0 +1,170 @@
+package io.mirach.ops.chaos.cluster;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.LocalTime;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/**
+ * The small guest of {@code ops/guest} in QEMU, with an NVMe/TCP client and a shell that runs what
+ * it is sent. Confined to one thread, except {@link #close}.
+ */
+public final class Guest implements AutoCloseable {
+    /** Each is a network of its own, so that paths can be cut one by one. */
+    public static final int CARDS = 2;
+
+    private static final String EXIT = "MIRACH-GUEST exit ";
+
+    private record Answer(String exitCode, String output) {}
+
+    private final Path transcript;
+    private final Path console;
+    private final Process qemu;
+    // One at most: a command is sent when the one before is answered.
+    private final BlockingQueue<Answer> answers = new LinkedBlockingQueue<>();
+    private boolean booted;
+
+    /**
+     * Begins to boot.
+     *
+     * @param launcher {@code bin/mirach}, beside which the guest's scripts lie
+     * @param kernel as {@code uname -r} says it
+     */
+    Guest(Path launcher, Path folder, String kernel) {
+        this.transcript = folder.resolve("guest.log");
+        this.console = folder.resolve("guest.console");
+        Path script = launcher.resolveSibling("../chaos/guest/make-initramfs.sh").normalize();
+        String initramfs = folder.resolve("guest.cpio").toString();
+        Shell.run("sh", script.toString(), kernel, initramfs, "nvme");
+        String machine = "qemu-system-x86_64 -accel tcg -m 512 -smp 2 -no-reboot -display none";
+        List<String> words = new ArrayList<>(List.of(machine.split(" ", -1)));
+        words.addAll(List.of("-kernel", "/boot/vmlinuz-" + kernel, "-initrd", initramfs));
+        // On a busy machine the kernel would take its timer for broken.
+        String options = "console=ttyS0 quiet panic=-1 no_timer_check mirach.step=obey";
+        words.addAll(List.of("-append", options));
+        words.addAll(List.of("-serial", "file:" + console, "-serial", "stdio"));
+        for (int card = 0; card < CARDS; card++) {
+            words.addAll(List.of("-nic", "user,model=virtio-net-pci,net=10.0." + card + ".0/24"));
+        }
+        try {
+            this.qemu = new ProcessBuilder(words).redirectErrorStream(true).start();
+        } catch (IOException e) {
+            throw new ChaosException("QEMU cannot be started: " + e.getMessage(), e);
+        }
+        Thread listener = new Thread(this::listen, "guest");
+        listener.setDaemon(true);
+        listener.start();
+    }
+
+    /** The installed Debian cloud kernel of a series such as 6.1. */
+    public static Optional<String> kernel(String series) {
+        try (Stream<Path> modules = Files.list(Path.of("/lib/modules"))) {
+            return modules.map(folder -> folder.getFileName().toString())
+                    .filter(name -> name.startsWith(series + ".") && name.contains("-cloud-"))
+                    .filter(name -> Files.isReadable(Path.of("/boot/vmlinuz-" + name)))
+                    .max(String::compareTo);
+        } catch (IOException noModules) {
+            return Optional.empty();
+        }
+    }
+
+    /** Why no guest with a kernel of that series can run here; empty if one can. */
+    public static Optional<String> unavailable(String series) {
+        if (kernel(series).isEmpty()) {
+            return Optional.of("Debian's cloud kernel " + series + " is not in /boot");
+        }
+        return Stream.of("qemu-system-x86_64", "busybox", "cpio", "xz", "nvme", "fio", "mkfs.xfs")
+                .filter(program -> !isInstalled(program))
+                .findFirst()
+                .map(program -> program + " is not installed");
+    }
+
+    private static boolean isInstalled(String program) {
+        return Shell.tryFor("sh", "-c", "PATH=$PATH:/usr/sbin:/sbin; command -v " + program)
+                        .exitCode()
+                == 0;
+    }
+
+    /** What stands for this machine's 127.0.0.1 on a card, and routes to its other addresses. */
+    public static String router(int card) {
+        return "10.0." + card + ".2";
+    }
+
+    private void listen() {
+        StringBuilder output = new StringBuilder();
+        try (BufferedReader lines = qemu.inputReader(StandardCharsets.UTF_8)) {
+            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                if (line.startsWith(EXIT)) {
+                    answers.add(
+                            new Answer(line.substring(EXIT.length()), output.toString().strip()));
+                    output.setLength(0);
+                } else {
+                    output.append(line).append('\n');
+                }
+            }
+        } catch (IOException closed) {
+            output.append(closed);
+        }
+        answers.add(new Answer("unknown", "QEMU has ended; see " + console + "\n" + output));
+    }
+
+    /**
+     * Runs one line in {@code sh -e}, and returns what it printed. Fails with {@link
+     * ChaosException} unless that ends with 0, and in time.
+     */
+    public String run(String line) throws InterruptedException {
+        if (!booted) {
+            awaitAnswer("its boot");
+            booted = true;
+        }
+        note("$ " + line);
+        try {
+            qemu.getOutputStream().write((line + "\n").getBytes(StandardCharsets.UTF_8));
+            qemu.getOutputStream().flush();
+        } catch (IOException e) {
+            throw new ChaosException("QEMU has ended; see " + console, e);
+        }
+        return awaitAnswer("'" + line + "'");
+    }
+
+    private String awaitAnswer(String what) throws InterruptedException {
+        Answer answer = answers.poll(Cluster.LIMIT.toSeconds(), TimeUnit.SECONDS);
+        if (answer == null) {
+            throw new ChaosException("the guest hangs in " + what + "; see " + console);
+        }
+        note(answer.output());
+        if (!answer.exitCode().equals("0")) {
+            throw new ChaosException("the guest failed in " + what + ": " + answer.output());
+        }
+        return answer.output();
+    }
+
+    private void note(String text) {
+        try {
+            Files.writeString(
+                    transcript,
+                    "%1$tT.%1$tL %2$s%n".formatted(LocalTime.now(ZoneId.systemDefault()), text),
+                    StandardOpenOption.CREATE,
+                    StandardOpenOption.APPEND);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Override
+    public void close() {
+        qemu.destroyForcibly().onExit().join();
+    }
+}
