@@ -3,6 +3,7 @@ package io.mirach.ops.clients;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.mirach.tls.Token;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,7 +36,7 @@ class ClosedClusterIT {
 
     @BeforeEach
     void makeHost() throws IOException {
-        RealClient.require("ip", "curl", "setpriv", "qemu-io", "nbdinfo", "nbdcopy");
+        RealClient.require("ip", "curl", "setpriv", "qemu-io", "nbdinfo", "nbdcopy", "perl");
         RealClient.requireRoot();
         Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
         Command.of("ip", "netns", "add", NAMESPACE).run(LIMIT);
@@ -165,7 +166,28 @@ class ClosedClusterIT {
         otherHostsNeedTheirCertificate();
         aRevokedClientIsCutOff();
         aDriverAndItsGatewayStayInTheirProject();
+        theProxmoxPluginWorksWithAPlatformsToken();
         aGuestInPlainTextHoldsUpTheClosingUnlessForced();
+    }
+
+    private void theProxmoxPluginWorksWithAPlatformsToken() throws IOException {
+        mirach("project set pve").run(LIMIT);
+        String token =
+                mirach("token create proxmox --role platform --project pve")
+                        .run(LIMIT)
+                        .lines()
+                        .filter(line -> Token.parse(line).isPresent())
+                        .findFirst()
+                        .orElseThrow();
+        Path ca = Files.writeString(folder.resolve("ca.pem"), mirach("ca show --pem").run(LIMIT));
+
+        inHost(DevCluster.projectDir().resolve("ops/proxmox/t/plugin.t").toString())
+                .env("MIRACH_ENDPOINT", HOST + ":7410," + HOST + ":7420")
+                .env(
+                        "MIRACH_TOKEN_FILE",
+                        Files.writeString(folder.resolve("token"), token).toString())
+                .env("MIRACH_CA", ca.toString())
+                .run(LIMIT);
     }
 
     private void aVolumesSocketIsForItsOwner(String uri) {

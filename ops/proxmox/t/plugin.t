@@ -1,0 +1,96 @@
+#!/usr/bin/perl -T
+
+# Calls the plug-in as Proxmox VE does, against a real cluster: MIRACH_ENDPOINT, and for a closed one
+# MIRACH_TOKEN_FILE and MIRACH_CA. With MIRACH_MAP=1 it also maps disks, which takes root, udev, the kernel's nvme-tcp,
+# `mirach` in /usr/bin, and a gateway that serves this host.
+
+use v5.36;
+
+use Test::More;
+
+my $here;
+BEGIN { ($here) = __FILE__ =~ m{\A(.*)/} }
+use lib "$here/lib", "$here/..";
+use PVE::Storage::Custom::MirachPlugin;
+
+local $ENV{PATH} = '/usr/sbin:/usr/bin';
+delete @ENV{qw(IFS CDPATH ENV BASH_ENV)};
+
+sub setting ($name) { return (($ENV{$name} // '') =~ /\A(.*)\z/)[0] }
+
+my $plugin = 'PVE::Storage::Custom::MirachPlugin';
+my $store = "Store$$";
+my $scfg = {
+    'mirach-endpoints' => setting('MIRACH_ENDPOINT'),
+    'mirach-token-file' => setting('MIRACH_TOKEN_FILE'),
+    'mirach-ca-file' => setting('MIRACH_CA'),
+};
+
+sub disks (@which) { return [sort map { $_->{volid} } $plugin->list_images($store, $scfg, @which)->@*] }
+
+sub refusal ($call) { return eval { $call->(); 1 } ? 'no refusal' : $@ }
+
+sub contents ($name, $bytes = undef) {
+    open my $disk, '+<', scalar $plugin->path($scfg, $name, $store) or die "cannot open $name: $!";
+    defined $bytes ? syswrite($disk, $bytes) : sysread($disk, $bytes, 5);
+    close $disk or die "cannot close $name: $!";
+    return $bytes;
+}
+
+subtest 'the storage' => sub {
+    is $plugin->api, 12, 'speaks the version of its Proxmox VE';
+    my ($total, $free, $used, $active) = $plugin->status($store, $scfg);
+    ok $active && $free > 0 && $total == $free + $used, 'has space';
+    my $dead_first = { %$scfg, 'mirach-endpoints' => "127.0.0.1:0, $scfg->{'mirach-endpoints'}" };
+    ok +($plugin->status($store, $dead_first))[3], 'answers while a node is dead';
+};
+
+subtest 'disks' => sub {
+    is $plugin->alloc_image($store, $scfg, 100, 'raw', undef, 4097), 'vm-100-disk-0', 'get a free name';
+    is $plugin->volume_size_info($scfg, $store, 'vm-100-disk-0'), 5 << 20, 'have whole MiB';
+    $plugin->alloc_image($store, $scfg, 100, 'raw', "vm-100-state-$_", 528) for qw(Old old);
+    $plugin->alloc_image("$store-b", $scfg, 100, 'raw', undef, 1024);
+    is_deeply disks(100), [map {"$store:vm-100-$_"} qw(disk-0 state-Old state-old)], 'keep capitals and storages apart';
+    is_deeply disks(101), [], 'have an owner';
+    like refusal(sub { $plugin->alloc_image($store, $scfg, 100, 'raw', 'vm-100-disk-0', 1) }), qr/VOLUME_EXISTS/;
+    like refusal(sub { $plugin->free_image($store, $scfg, 'vm-100-x/../../trash') }), qr/not the name/;
+    $plugin->volume_resize($scfg, $store, 'vm-100-disk-0', 8 << 20, 0);
+    is $plugin->volume_size_info($scfg, $store, 'vm-100-disk-0'), 8 << 20, 'grow';
+    is $plugin->rename_volume($scfg, $store, 'vm-100-state-old', 101, undef), "$store:vm-101-disk-0", 'change their owner';
+    $plugin->free_image($store, $scfg, $_) for qw(vm-100-state-Old vm-101-disk-0 vm-101-disk-0);
+    $plugin->free_image("$store-b", $scfg, 'vm-100-disk-0');
+    is_deeply disks(), ["$store:vm-100-disk-0"], 'are deleted, also twice';
+};
+
+subtest 'snapshots and templates' => sub {
+    $plugin->volume_snapshot($scfg, $store, 'vm-100-disk-0', 'Before');
+    $plugin->volume_snapshot_rollback($scfg, $store, 'vm-100-disk-0', 'Before');
+    is $plugin->clone_image($scfg, $store, 'vm-100-disk-0', 102, 'Before'), 'vm-102-disk-0';
+    $plugin->volume_snapshot_delete($scfg, $store, 'vm-100-disk-0', 'Before') for 1, 2;
+    like refusal(sub { $plugin->volume_snapshot_rollback($scfg, $store, 'vm-100-disk-0', 'Before') }), qr/NO_SUCH_SNAPSHOT/;
+    is $plugin->create_base($store, $scfg, 'vm-100-disk-0'), 'base-100-disk-0';
+    ok $plugin->volume_has_feature($scfg, 'clone', $store, 'base-100-disk-0', undef, 0);
+    ok !$plugin->volume_has_feature($scfg, 'copy', $store, 'vm-102-disk-0', 'Before', 0);
+    is $plugin->clone_image($scfg, $store, 'base-100-disk-0', 102), 'vm-102-disk-1';
+    $plugin->free_image($store, $scfg, $_) for qw(base-100-disk-0 vm-102-disk-0 vm-102-disk-1);
+    is_deeply disks(), [], 'a template goes before its clones';
+};
+
+subtest 'a disk in use' => sub {
+    plan skip_all => 'MIRACH_MAP is not set' if !$ENV{MIRACH_MAP};
+    my $name = $plugin->alloc_image($store, $scfg, 103, 'raw', undef, 8192);
+    my $path = $plugin->path($scfg, $name, $store);
+    $plugin->activate_volume($store, $scfg, $name);
+    contents($name, 'first');
+    $plugin->volume_snapshot($scfg, $store, $name, 'one');
+    contents($name, 'later');
+    $plugin->volume_resize($scfg, $store, $name, 16 << 20, 1);
+    is `blockdev --getsize64 $path`, (16 << 20) . "\n", 'has grown when the resize returns';
+    $plugin->volume_snapshot_rollback($scfg, $store, $name, 'one');
+    $plugin->activate_volume($store, $scfg, $name);
+    is contents($name), 'first', 'is rolled back';
+    $plugin->free_image($store, $scfg, $name);
+    ok !-l $path, 'is unmapped when it is deleted';
+};
+
+done_testing;
