@@ -93,6 +93,18 @@ class DevIT {
                         .run(DevCluster.START_LIMIT);
         assertThat(json).contains("\"path\" : \"native\"");
         assertThat(json).as("CPU time of the nodes").doesNotContain("PerRequest\" : null");
+        assertThat(
+                        cluster.command(
+                                        words(
+                                                "bench",
+                                                options,
+                                                "--nvme",
+                                                "--digests",
+                                                "--skip-limits",
+                                                "-o",
+                                                "json"))
+                                .run(DevCluster.START_LIMIT))
+                .contains("\"path\" : \"nvme\"");
         assertThat(cluster.mirach("volume", "ls")).contains("demo").doesNotContain("bench-");
         Command.Result refused =
                 cluster.command(words("bench", options, "--uri", cluster.uri("demo")))

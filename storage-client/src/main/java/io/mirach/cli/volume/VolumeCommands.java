@@ -6,6 +6,7 @@ import io.mirach.admin.AttachmentView;
 import io.mirach.admin.CreateVolumeRequest;
 import io.mirach.admin.HostOrderView;
 import io.mirach.admin.ParentView;
+import io.mirach.admin.PlatformClient;
 import io.mirach.admin.Routes;
 import io.mirach.admin.VolumeView;
 import io.mirach.cli.ByteSize;
@@ -281,6 +282,12 @@ public final class VolumeCommands {
         @Option(names = "--with-snapshots", description = "Delete their snapshots too.")
         boolean withSnapshots;
 
+        @Option(
+                names = "--keep-snapshots",
+                description =
+                        "Their snapshots outlive them, and can still be cloned. Clones do not hinder it.")
+        boolean keepSnapshots;
+
         @Option(names = "--now", description = "Delete them for good. There is no way back.")
         boolean now;
 
@@ -292,14 +299,29 @@ public final class VolumeCommands {
 
         @Override
         protected List<AdminCall> requests() {
+            requireOneFate();
             return names.stream()
-                    .map(n -> Routes.deletion(checkedName(n), now, withSnapshots))
+                    .map(VolumeCommands::checkedName)
+                    .map(
+                            n ->
+                                    keepSnapshots
+                                            ? Routes.deletionKeepingSnapshots(n, now)
+                                            : Routes.deletion(n, now, withSnapshots))
                     .map(path -> AdminCall.delete(deferred ? Routes.deferred(path) : path))
                     .toList();
         }
 
+        private void requireOneFate() {
+            if (keepSnapshots && withSnapshots) {
+                throw new MirachException(
+                                ErrorCode.INVALID_ARGUMENT, "snapshots are either deleted or kept")
+                        .withRemedy("leave out --with-snapshots or --keep-snapshots");
+            }
+        }
+
         @Override
         protected String check(AdminClient client) {
+            requireOneFate();
             for (String name : names) {
                 VolumeView volume = client.volume(checkedName(name));
                 MappedHosts.requireNone(volume);
@@ -312,7 +334,7 @@ public final class VolumeCommands {
                                             + volume.attachments().get(0).gateway())
                             .withRemedy("mirach detach " + name);
                 }
-                if (volume.snapshots() > 0 && !withSnapshots) {
+                if (volume.snapshots() > 0 && !withSnapshots && !keepSnapshots) {
                     throw new MirachException(
                                     ErrorCode.HAS_SNAPSHOTS,
                                     "volume " + name + " has snapshots: " + volume.snapshots())
@@ -328,8 +350,15 @@ public final class VolumeCommands {
         @Override
         protected void change(AdminClient client, PrintWriter out) {
             names.forEach(VolumeCommands::checkedName);
+            requireOneFate();
             for (String name : names) {
-                if (deferred) {
+                if (keepSnapshots) {
+                    new PlatformClient(client).deleteKeepingSnapshots(name, now);
+                    out.println(
+                            "deleted volume "
+                                    + name
+                                    + "; its blocks stay while snapshots or clones need them");
+                } else if (deferred) {
                     client.deleteVolumeDeferred(name, now, withSnapshots);
                     out.println(
                             "deleted volume " + name + "; its blocks stay while clones need them");

@@ -35,8 +35,12 @@ public record HostAdmin(
         ClusterReports reports = leader.reports(image);
         return paging.of(
                         paging.volumes(image)
-                                .flatMap(volume -> reports.hosts(volume.id()).stream())
-                                .sorted(Comparator.comparing(HostAdmin::place)),
+                                .flatMap(
+                                        volume ->
+                                                reports.hosts(volume.id()).stream()
+                                                        .sorted(
+                                                                Comparator.comparing(
+                                                                        HostAdmin::place))),
                         HostAdmin::place)
                 .toList();
     }
