@@ -8,7 +8,8 @@ import java.util.Optional;
 
 /**
  * Speaks what the API has for the drivers of platforms. It needs a cluster at level 4, and blocks
- * and fails as its {@link AdminClient} does.
+ * and fails as its {@link AdminClient} does. Lists are filtered here too, since older leaders
+ * ignore filters.
  */
 public final class PlatformClient {
     private final AdminCalls calls;
@@ -21,9 +22,13 @@ public final class PlatformClient {
      * @param tag KEY or KEY=VALUE
      */
     public List<VolumeView> volumesTagged(String tag) {
-        return calls.all(
-                Routes.VOLUMES + "?tag=" + URLEncoder.encode(tag, StandardCharsets.UTF_8),
-                VolumeView.class);
+        return calls
+                .all(
+                        Routes.VOLUMES + "?tag=" + URLEncoder.encode(tag, StandardCharsets.UTF_8),
+                        VolumeView.class)
+                .stream()
+                .filter(volume -> volume.labels().has(tag))
+                .toList();
     }
 
     /** Whatever its name is by now. */
@@ -35,7 +40,11 @@ public final class PlatformClient {
 
     /** Of all volumes, also of those that were deleted and have kept their snapshots. */
     public List<SnapshotView> snapshotsNamed(String name) {
-        return calls.all(Routes.SNAPSHOTS + "?name=" + VolumeName.check(name), SnapshotView.class);
+        return calls
+                .all(Routes.SNAPSHOTS + "?name=" + VolumeName.check(name), SnapshotView.class)
+                .stream()
+                .filter(snapshot -> snapshot.name().equals(name))
+                .toList();
     }
 
     /**

@@ -104,10 +104,10 @@ public record Project(
         static final Use NONE = new Use(0, 0, 0);
 
         static Use of(Volume volume) {
-            return new Use(
-                    bytesOf(volume),
-                    1,
-                    volume.snapshots().stream().filter(Snapshot::visible).count());
+            long snapshots = volume.snapshots().stream().filter(Snapshot::visible).count();
+            return volume.keepsSnapshots()
+                    ? new Use(0, 0, snapshots)
+                    : new Use(bytesOf(volume), 1, snapshots);
         }
 
         Use plus(Use other, int times) {

@@ -255,6 +255,11 @@ public record Volume(
                 && snapshots.stream().anyMatch(Snapshot::visible);
     }
 
+    /** Whether its name is taken. Kept snapshots go by it, and must not be mistaken for others. */
+    public boolean hasItsName() {
+        return exists() || keepsSnapshots();
+    }
+
     /** Whether placement groups still have to take away what is beyond its end. */
     public boolean isShrinking() {
         return lifecycle.size().pendingBytes().filter(bytes -> bytes <= sizeBytes).isPresent();

@@ -110,6 +110,11 @@ public final class VolumeTable extends IdTable<VolumeId, Volume> {
         return byName.at(name).stream().map(this::get);
     }
 
+    /** The one that {@link Volume#hasItsName}. */
+    public Optional<Volume> holderOf(String name) {
+        return named(name).filter(Volume::hasItsName).findFirst();
+    }
+
     /** All from that name on, in the order of name and id. */
     public Stream<Volume> byNameFrom(String name) {
         return byName.from(name).map(this::get);
@@ -210,14 +215,14 @@ public final class VolumeTable extends IdTable<VolumeId, Volume> {
 
     private static TreePMap<String, Project.Use> addUse(
             TreePMap<String, Project.Use> sums, Optional<Volume> volume, int sign) {
-        if (volume.isEmpty() || !volume.get().exists()) {
+        if (volume.filter(Volume::hasItsName).isEmpty()) {
             return sums;
         }
         String project = volume.get().project();
         Project.Use sum =
                 sums.getOrDefault(project, Project.Use.NONE)
                         .plus(Project.Use.of(volume.get()), sign);
-        return sum.volumes() == 0 ? sums.minus(project) : sums.plus(project, sum);
+        return sum.equals(Project.Use.NONE) ? sums.minus(project) : sums.plus(project, sum);
     }
 
     private static TreePMap<PlacementGroupId, Integer> addSlots(

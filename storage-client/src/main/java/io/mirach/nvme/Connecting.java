@@ -140,6 +140,7 @@ final class Connecting implements Queue {
         made = controller;
         long keepAliveMs = Integer.toUnsignedLong(request.command().dword12);
         // The host repeats what its old controller had no answer to, and then goes on writing.
+        // Old reads would harm no data, but pile up with each repetition.
         after(
                 subsystem.settled(),
                 settled ->

@@ -49,7 +49,7 @@ final class Controller {
     private final QueueConnection admin;
     private final Map<Integer, IoQueue> queues = new HashMap<>();
     private final Set<Notice> due = EnumSet.noneOf(Notice.class);
-    // Changes on their way, and one more until I/O has ended.
+    // Requests on their way, and one more until I/O has ended.
     private final AtomicInteger unsettled = new AtomicInteger(1);
     private final CompletableFuture<Void> settled = new CompletableFuture<>();
     private volatile @Nullable VolumeIo bound;
@@ -70,23 +70,18 @@ final class Controller {
         this.admin = admin;
     }
 
-    /** The volume to read from; null while it is not bound. */
-    @Nullable VolumeIo bound() {
-        return bound;
-    }
-
-    /** The volume to change, after which {@link #endChange} is due; null while it is not bound. */
-    @Nullable VolumeIo beginChange() {
-        // Counted first: whoever ends this controller sees the change, or is seen by it.
+    /** The volume for a request, after which {@link #endRequest} is due; null while not bound. */
+    @Nullable VolumeIo beginRequest() {
+        // Counted first: whoever ends this controller sees the request, or is seen by it.
         unsettled.incrementAndGet();
         VolumeIo volume = bound;
         if (volume == null) {
-            endChange();
+            endRequest();
         }
         return volume;
     }
 
-    void endChange() {
+    void endRequest() {
         if (unsettled.decrementAndGet() == 0) {
             settled.complete(null);
         }
@@ -234,12 +229,12 @@ final class Controller {
                 holdsIo = false;
                 unbind();
                 queues.values().forEach(queue -> queue.connection().finishSoon());
-                endChange();
+                endRequest();
             }
         }
     }
 
-    /** Completes when none of its changes is on its way any more. */
+    /** Completes when none of its requests is on its way any more. */
     CompletableFuture<Void> end() {
         endIo();
         admin.finishSoon();

@@ -145,8 +145,7 @@ final class IoQueue implements Queue {
     }
 
     private void start(Command command) {
-        boolean changes = BlockCommands.changes(command);
-        VolumeIo volume = changes ? controller.beginChange() : controller.bound();
+        VolumeIo volume = controller.beginRequest();
         if (volume == null) {
             if (controller.letsWait()) {
                 held.add(command);
@@ -163,9 +162,7 @@ final class IoQueue implements Queue {
         }
         outcome.whenComplete(
                 (reply, failure) -> {
-                    if (changes) {
-                        controller.endChange();
-                    }
+                    controller.endRequest();
                     outcomes.add(new Outcome(command, (ByteBuf) reply, failure));
                 });
     }

@@ -225,7 +225,7 @@ public final class Subsystem {
         return controller;
     }
 
-    /** Completes when no write of an ended controller is on its way any more. */
+    /** Completes when no request of an ended controller is on its way any more. */
     synchronized CompletableFuture<Void> settled() {
         return settled.copy();
     }

@@ -13,6 +13,8 @@ import io.mirach.protocol.MirachException;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** When a request may be served, and what the host is told of its path. */
 class TakeoverTest {
@@ -110,12 +112,17 @@ class TakeoverTest {
         assertThat(host.readPathState()).isEqualTo(3);
     }
 
-    @Test
-    void aNewControllerWaitsForTheWritesOfTheOldOne() {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aNewControllerWaitsForTheRequestsOfTheOldOne(boolean writes) {
         SparseVolume volume = target.attach();
         OneSubsystem.Host old = target.connect(false);
         volume.hold();
-        old.io().sendWrite(1, 0, filled(512, 1));
+        if (writes) {
+            old.io().sendWrite(1, 0, filled(512, 1));
+        } else {
+            old.io().send(HostPdus.io(0x02, 1, 0, 512));
+        }
         await().until(() -> volume.heldCount() == 1);
 
         // Also if one in between has given up.
@@ -127,7 +134,7 @@ class TakeoverTest {
 
         volume.releaseAll();
         assertThat(target.complete(admin).io().call(HostPdus.io(0x02, 1, 0, 512)).data())
-                .isEqualTo(filled(512, 1));
+                .isEqualTo(filled(512, writes ? 1 : 0));
     }
 
     @Test

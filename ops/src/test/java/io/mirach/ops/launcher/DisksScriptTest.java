@@ -61,6 +61,7 @@ class DisksScriptTest {
                 List.of(path("nqn.a", 442), path("nqn.a", 4420)),
                 true);
         kept.keep(cluster, "b", new UUID(0, 4), List.of(path("nqn.b", 4420)), false);
+        put("etc/nvme/hostnqn", "nqn.host\r\n");
         put("sys/class/nvme/nvme0/subsysnqn", "nqn.a\n");
         put("sys/class/nvme/nvme0/address", "traddr=127.0.0.1,trsvcid=4420,src_addr=127.0.0.1\n");
         program("sleep", "echo pause $1; exit 1");
@@ -91,5 +92,16 @@ class DisksScriptTest {
         program("systemctl", "echo stopping");
         assertThat(run("shutdown")).isEqualTo("unmounted /dev/nvme1n1p1\ndisconnected nvme1\n");
         assertThat(root.resolve("sys/class/nvme/nvme1/delete_controller")).hasContent("1");
+    }
+
+    @Test
+    void aCopyWithAnotherNqnDoesNotConnectAsTheOriginal() throws Exception {
+        new KeptDisks(new Machine(root))
+                .keep(new UUID(0, 2), "a", new UUID(0, 3), List.of(path("nqn.a", 4420)), true);
+        put("etc/nvme/hostnqn", "nqn.copy\n");
+        program("sleep", "exit 1");
+        Path fabrics = put("dev/nvme-fabrics", "");
+        run("keep");
+        assertThat(Files.readAllLines(fabrics)).isEmpty();
     }
 }

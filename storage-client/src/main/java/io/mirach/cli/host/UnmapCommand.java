@@ -47,24 +47,28 @@ final class UnmapCommand extends DiskCommand {
     private Mapping find(AdminClient client) {
         UUID cluster = clusterId(client);
         Optional<String> host = HostIdentity.storedNqn(machine);
+        Optional<UUID> mapped = kept.find(cluster, name);
         try {
             VolumeView volume = client.volume(name);
-            return new Mapping(
-                    namespace(cluster, volume), host.flatMap(nqn -> orderOf(volume, nqn)));
+            UUID namespace = namespace(cluster, volume);
+            Optional<HostOrderView> order = host.flatMap(nqn -> orderOf(volume, nqn));
+            if (order.isPresent() || mapped.orElse(namespace).equals(namespace)) {
+                return new Mapping(namespace, order);
+            }
         } catch (MirachException e) {
-            if (e.code() != ErrorCode.NO_SUCH_VOLUME) {
+            if (e.code() != ErrorCode.NO_SUCH_VOLUME || mapped.isEmpty()) {
                 throw e;
             }
-            // It was deleted or renamed while this host had its disk.
-            UUID namespace = kept.find(cluster, name).orElseThrow(() -> e);
-            return new Mapping(
-                    namespace,
-                    new HostClient(client)
-                            .all().stream()
-                                    .filter(order -> order.namespace().equals(namespace))
-                                    .filter(order -> host.equals(Optional.of(order.host())))
-                                    .findFirst());
         }
+        // It was deleted or renamed while this host had its disk.
+        UUID namespace = mapped.orElseThrow();
+        return new Mapping(
+                namespace,
+                new HostClient(client)
+                        .all().stream()
+                                .filter(order -> order.namespace().equals(namespace))
+                                .filter(order -> host.equals(Optional.of(order.host())))
+                                .findFirst());
     }
 
     @Override

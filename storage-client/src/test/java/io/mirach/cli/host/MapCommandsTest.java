@@ -3,12 +3,13 @@ package io.mirach.cli.host;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.mirach.admin.ClusterView;
 import io.mirach.admin.FakeAdminServer;
 import io.mirach.admin.GatewayView;
 import io.mirach.admin.HostOrderView;
-import io.mirach.admin.StatusView.Health;
 import io.mirach.admin.StatusView;
+import io.mirach.admin.StatusView.Health;
 import io.mirach.admin.UpgradeView;
 import io.mirach.admin.VolumeView;
 import io.mirach.cli.CliOnFakeServer;
@@ -379,5 +380,14 @@ class MapCommandsTest extends CliOnFakeServer {
         assertThat(run("unmap", "db").out()).isEqualTo("volume db is unmapped\n");
         assertThat(machine.all("subsysnqn")).isEmpty();
         assertFails(run("unmap", "db"), 5, "NO_SUCH_VOLUME");
+    }
+
+    @Test
+    void theDiskOfADeletedVolumeIsUnmappedAlsoIfItsNameHasASuccessor() throws IOException {
+        mapped("--persistent");
+        JsonNode successor = Json.mapper().<ObjectNode>valueToTree(volume()).put("id", 6);
+        cluster().on(VOLUME, successor).on("GET /v1/hosts", List.of());
+        String said = run("unmap", "db").out();
+        assertThat(machine.all("subsysnqn")).as(said).isEmpty();
     }
 }

@@ -101,7 +101,7 @@ final class Adoption {
         findings.add("was not in the map");
         return new Volume(
                         stock.volume(),
-                        freeName(FOUND + stock.volume().value(), image::volumeNamed),
+                        freeName(FOUND + stock.volume().value(), image.volumes()::holderOf),
                         held.sizeBytes(),
                         held.extentBytes(),
                         slots(),
@@ -303,7 +303,7 @@ final class Adoption {
                     "was named "
                             + volume.name()
                             + "; no placement group holds it, so it had been deleted or is lost");
-            return volume.named(freeName(name, image::volumeNamed));
+            return volume.named(freeName(name, image.volumes()::holderOf));
         }
         if (!stock.held().isEmpty() && !lacking.isEmpty()) {
             findings.add("has lost what it had in " + String.join(", ", lacking));

@@ -78,7 +78,7 @@ final class CloneChanges {
             MetaState state, ClusterImage image, VolumeCommand.CloneVolume command) {
         Volume parent = image.volumes().get(command.parent());
         Snapshot snapshot = parent.snapshot(command.snapshot()).orElseThrow();
-        if (image.volumeNamed(command.name()).isPresent()) {
+        if (image.volumes().holderOf(command.name()).isPresent()) {
             return VolumeChanges.exists(state, command.name());
         }
         if (command.sizeBytes() < snapshot.sizeBytes()) {

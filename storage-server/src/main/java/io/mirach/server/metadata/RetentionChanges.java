@@ -23,7 +23,7 @@ final class RetentionChanges {
             SnapshotCommand.DeleteSnapshot command,
             boolean deferred) {
         Volume volume = image.volumes().get(command.volume());
-        if (volume == null || !(volume.exists() || volume.keepsSnapshots())) {
+        if (volume == null || !volume.hasItsName()) {
             return VolumeChanges.noSuchVolume(state, command.volume());
         }
         Optional<MetaTransition> refusal = notReady(state, volume, command.snapshot());
@@ -69,7 +69,7 @@ final class RetentionChanges {
     static MetaTransition protect(
             MetaState state, ClusterImage image, SnapshotCommand.ProtectSnapshot command) {
         Volume volume = image.volumes().get(command.volume());
-        if (volume == null || !(volume.exists() || volume.keepsSnapshots())) {
+        if (volume == null || !volume.hasItsName()) {
             return VolumeChanges.noSuchVolume(state, command.volume());
         }
         Optional<Snapshot> found = volume.snapshot(command.snapshot()).filter(Snapshot::visible);

@@ -66,7 +66,10 @@ final class TrashChanges {
                     ? MetaTransition.unchanged(state)
                     : noLongerThere(state, command.volume());
         }
-        if (image.volumeNamed(command.name()).isPresent()) {
+        if (image.volumes()
+                .holderOf(command.name())
+                .filter(other -> !other.id().equals(volume.id()))
+                .isPresent()) {
             return MetaTransition.refuse(
                     state,
                     ErrorCode.VOLUME_EXISTS,

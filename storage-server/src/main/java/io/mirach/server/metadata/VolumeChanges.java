@@ -21,7 +21,7 @@ final class VolumeChanges {
 
     static MetaTransition create(
             MetaState state, ClusterImage image, VolumeCommand.CreateVolume command) {
-        if (image.volumeNamed(command.name()).isPresent()) {
+        if (image.volumes().holderOf(command.name()).isPresent()) {
             return exists(state, command.name());
         }
         if (!image.hasProject(command.labels().project())) {
@@ -113,7 +113,7 @@ final class VolumeChanges {
         if (volume.name().equals(command.name())) {
             return MetaTransition.unchanged(state);
         }
-        if (image.volumeNamed(command.name()).isPresent()) {
+        if (image.volumes().holderOf(command.name()).isPresent()) {
             return exists(state, command.name());
         }
         return inUse(state, image, volume)
@@ -249,6 +249,13 @@ final class VolumeChanges {
     }
 
     static MetaTransition exists(MetaState state, String name) {
+        if (state.image().orElseThrow().volumeNamed(name).isEmpty()) {
+            return MetaTransition.refuse(
+                    state,
+                    ErrorCode.CONFLICT,
+                    "snapshots of a deleted volume '" + name + "' still have that name",
+                    "delete them, or choose another name");
+        }
         return MetaTransition.refuse(
                 state, ErrorCode.VOLUME_EXISTS, "there is a volume '" + name + "' already");
     }

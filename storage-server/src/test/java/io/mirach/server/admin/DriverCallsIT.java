@@ -109,21 +109,22 @@ class DriverCallsIT {
     }
 
     @Test
-    void aKeptSnapshotIsNotMistakenForThatOfASuccessor() {
+    void keptSnapshotsKeepTheirVolumesName() {
         create("again");
+        create("other");
         String kept =
                 call(200, "POST volumes/again/snapshots {'name': 'daily'}").get("id").asText();
         call(204, "DELETE volumes/again?keep-snapshots=true");
-        create("again");
-        call(200, "POST volumes/again/snapshots {'name': 'daily'}");
-        assertThat(call(200, "GET snapshots?name=daily")).hasSize(2);
 
-        call(204, "DELETE volumes/again/snapshots/daily");
-        call(404, "DELETE volumes/again/snapshots/daily");
-
+        call(409, "POST volumes {'name': 'again', 'sizeBytes': 1048576}");
+        call(409, "POST volumes/other/rename {'name': 'again'}");
+        call(409, "POST volumes/other/clones {'name': 'again'}");
         assertThat(call(200, "GET snapshots?id=" + kept)).hasSize(1);
-        call(204, "DELETE volumes/again/snapshots/daily", "If-Match", kept);
-        assertThat(call(200, "GET snapshots?name=daily")).isEmpty();
+        call(200, "POST trash/again/restore {}");
+
+        call(204, "DELETE volumes/again?keep-snapshots=true");
+        call(204, "DELETE volumes/again/snapshots/daily");
+        create("again");
     }
 
     @Test

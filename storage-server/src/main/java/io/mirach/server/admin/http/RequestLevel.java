@@ -32,6 +32,10 @@ public final class RequestLevel {
         if (excludes) {
             require(level, ClusterLevel.CHECKS_AT_APPLY, IfMatch.NONE_HEADER);
         }
+        if (request.path().matches(".*/export/?")
+                && Query.of(request).first(Parameter.FORCE).isPresent()) {
+            require(level, ClusterLevel.PLATFORMS, "?force on an export");
+        }
         for (String header : HEADERS) {
             if (request.header(header) != null) {
                 require(level, 1, header);

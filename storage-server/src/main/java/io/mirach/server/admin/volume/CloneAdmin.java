@@ -86,9 +86,7 @@ public final class CloneAdmin {
             NamedVolume named, CloneRequest request, Function<MetaCommand, MetaReply> log) {
         ClusterImage image = leader.readyImage();
         Volume parent =
-                request.snapshot()
-                        .map(snapshot -> SnapshotHolders.parent(image, named, snapshot))
-                        .orElseGet(() -> named.in(image));
+                request.snapshot().isPresent() ? named.withSnapshotsIn(image) : named.in(image);
         if (settings(request).isPresent()) {
             leader.requireLevel(ClusterLevel.PLATFORMS, "a clone with settings of its own");
         }

@@ -19,4 +19,11 @@ public record NamedVolume(String name, IfMatch guard) {
         guard.require("volume " + name, volume.id().value());
         return volume;
     }
+
+    /** The same, or the deleted one whose snapshots have outlived it. */
+    Volume withSnapshotsIn(ClusterImage image) {
+        Volume volume = image.volumes().holderOf(name).orElseGet(() -> in(image));
+        guard.require("volume " + name, volume.id().value());
+        return volume;
+    }
 }

@@ -36,7 +36,6 @@ import io.mirach.server.time.ClusterClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -67,31 +66,23 @@ public final class SnapshotAdmin {
         this.clock = clock;
     }
 
-    /** With those that have outlived their volumes, which may share a name. */
+    /** With those that have outlived their volumes. */
     public Stream<SnapshotView> all(Paging paging, Predicate<Snapshot> wanted) {
         ClusterImage image = leader.readyImage();
         return page(
                 paging,
                 paging.volumes(image)
-                        .map(Volume::name)
-                        .distinct()
-                        .flatMap(
-                                name ->
-                                        image.volumes()
-                                                .named(name)
-                                                .filter(
-                                                        volume ->
-                                                                volume.exists()
-                                                                        || volume.keepsSnapshots())
-                                                .flatMap(volume -> views(image, volume, wanted))
-                                                .sorted(
-                                                        Comparator.comparingLong(
-                                                                SnapshotView::id))));
+                        .filter(Volume::hasItsName)
+                        .flatMap(volume -> views(image, volume, wanted)));
+    }
+
+    private static Volume holder(ClusterImage image, SnapshotName name) {
+        return new NamedVolume(name.volume(), IfMatch.ANY).withSnapshotsIn(image);
     }
 
     public List<SnapshotView> of(NamedVolume named, Paging paging) {
         ClusterImage image = leader.readyImage();
-        return page(paging, views(image, named.in(image), any -> true)).toList();
+        return page(paging, views(image, named.withSnapshotsIn(image), any -> true)).toList();
     }
 
     private static Stream<SnapshotView> page(Paging paging, Stream<SnapshotView> all) {
@@ -100,7 +91,7 @@ public final class SnapshotAdmin {
 
     public SnapshotView one(SnapshotName name, IfMatch guard) {
         ClusterImage image = leader.readyImage();
-        Volume volume = SnapshotHolders.of(image, name, guard);
+        Volume volume = holder(image, name);
         return view(image, volume, require(volume, name, guard));
     }
 
@@ -357,7 +348,7 @@ public final class SnapshotAdmin {
         creations.changeOnce(
                 key,
                 () -> {
-                    Volume volume = SnapshotHolders.of(leader.readyImage(), name, guard);
+                    Volume volume = holder(leader.readyImage(), name);
                     Snapshot snapshot = require(volume, name, guard);
                     long nowMs = clock.time().toUnlock(List.of(snapshot));
                     return new AboutVolume(
@@ -371,7 +362,7 @@ public final class SnapshotAdmin {
     }
 
     public SnapshotView protect(SnapshotName name, IfMatch guard, ProtectSnapshotRequest request) {
-        Volume volume = SnapshotHolders.of(leader.readyImage(), name, guard);
+        Volume volume = holder(leader.readyImage(), name);
         Snapshot snapshot = require(volume, name, guard);
         AgreedTime time = clock.time();
         if (request.forMs().isPresent()) {
