@@ -292,15 +292,23 @@ class ClosedClusterIT {
                 auto-attach: true
                 """);
         Command.Running gateway = started.get(started.size() - 1);
-        String key = mirach("gateway key --config ~/edge.yaml").run(LIMIT).strip();
+        String key = edgesKey();
         await().atMost(LIMIT)
                 .until(gateway::output, output -> output.contains(key + " is not enrolled"));
+        enrolAndOrder(key);
+        return gateway;
+    }
+
+    private void enrolAndOrder(String key) {
         assertThat(asDriver("POST", "/gateways", "{'name': 'edge', 'keySha256': '" + key + "'}"))
                 .endsWith("204");
         await().atMost(LIMIT)
                 .until(() -> asDriver("GET", "/gateways"), all -> all.contains("\"edge\""));
         assertThat(asDriver("POST", "/volumes/ordered/export?wait=60s", "{}")).endsWith("200");
-        return gateway;
+    }
+
+    private String edgesKey() {
+        return mirach("gateway key --config ~/edge.yaml").run(LIMIT).strip();
     }
 
     private String atEdge(String export) {
@@ -355,7 +363,9 @@ class ClosedClusterIT {
         assertThat(asDriver("POST", "/tokens", "{'role': 'admin', 'name': 'me'}")).endsWith("403");
         assertThat(asDriver("GET", "/status")).endsWith("403");
 
-        // A host that was given up comes back with its old key.
+        // A host that was given up comes back with its old key: still running, or after a restart.
+        assertThat(asDriver("DELETE", "/gateways/edge?force=true")).endsWith("204");
+        enrolAndOrder(edgesKey());
         gateway.close();
         gateway.process().waitFor();
         assertThat(asDriver("DELETE", "/gateways/edge?force=true")).endsWith("204");
