@@ -19,7 +19,7 @@ delete @ENV{qw(IFS CDPATH ENV BASH_ENV)};
 sub setting ($name) { return (($ENV{$name} // '') =~ /\A(.*)\z/)[0] }
 
 my $plugin = 'PVE::Storage::Custom::MirachPlugin';
-my $store = "Store$$";
+my $store = "store$$";
 my $scfg = {
     'mirach-endpoints' => setting('MIRACH_ENDPOINT'),
     'mirach-token-file' => setting('MIRACH_TOKEN_FILE'),

@@ -17,7 +17,7 @@ use parent qw(PVE::Storage::Plugin);
 my $LINKS = '/dev/mirach';
 my $MIB = 1 << 20;
 my $PATIENCE_SECONDS = 90;
-my $DAY_SECONDS = 86_400;
+my $RENEWAL_SECONDS = 3600;
 
 # When this process last renewed the token of each storage.
 my %renewed;
@@ -50,6 +50,7 @@ sub options (@) {
 }
 
 sub check_config ($class, $storeid, $config, $create, @more) {
+    die "the name of a Mirach storage has no capitals\n" if $storeid =~ /[A-Z]/;
     $config->{shared} = 1 if $create;
     return $class->SUPER::check_config($storeid, $config, $create, @more);
 }
@@ -60,11 +61,11 @@ sub check_config ($class, $storeid, $config, $create, @more) {
 my sub spelt ($prefix, $name) {
     my ($plain) = $name =~ /\A([A-Za-z0-9_-]+)\z/ or die "Mirach takes no name '$name'\n";
     my ($valid) = ($prefix . $plain =~ s/([A-Z])/.\l$1/gr) =~ /\A([a-z0-9][a-z0-9._-]{0,62})\z/
-        or die "the name '$name' is too long for Mirach\n";
+        or die "Mirach takes no name '$prefix$name'\n";
     return $valid;
 }
 
-my sub volume_name ($storeid, $volname) { return spelt(lc($storeid) . '.', $volname) }
+my sub volume_name ($storeid, $volname) { return spelt("$storeid.", $volname) }
 
 my sub volume_path ($storeid, $volname) { return 'volumes/' . volume_name($storeid, $volname) }
 
@@ -112,6 +113,7 @@ my sub call ($scfg, $method, $path, $body = undef, %how) {
     my %headers = (
         'Content-Type' => 'application/json',
         'Idempotency-Key' => sha256_hex($$, time, rand, $path),
+        $how{id} ? ('If-Match' => $how{id}) : (),
         $token_file ? (Authorization => 'Bearer ' . first_line($token_file)) : (),
     );
     my ($end, $answer) = (time + $patience);
@@ -155,7 +157,7 @@ my sub fence_dead_hosts ($scfg, $path) {
 
 sub status ($class, $storeid, $scfg, @) {
     my $space = call($scfg, GET => 'capacity', undef, patience => 3);
-    if ($scfg->{'mirach-token-file'} && time - ($renewed{$storeid} // 0) > $DAY_SECONDS) {
+    if ($scfg->{'mirach-token-file'} && time - ($renewed{$storeid} // 0) > $RENEWAL_SECONDS) {
         call($scfg, POST => 'tokens/own', undef, patience => 3, unless => ['FORBIDDEN']);
         $renewed{$storeid} = time;
     }
@@ -167,10 +169,9 @@ sub activate_storage (@) { return 1 }
 sub deactivate_storage (@) { return 1 }
 
 sub list_images ($class, $storeid, $scfg, $vmid = undef, $vollist = undef, @) {
-    my $prefix = lc $storeid;
     my @images;
-    for my $volume (call($scfg, GET => "volumes?tag=pve-storage%3D$prefix")->@*) {
-        my ($name, $owner) = $volume->{name} =~ /\A\Q$prefix\E\.((?:vm|base)-(\d+)-\S+)\z/ or next;
+    for my $volume (call($scfg, GET => "volumes?tag=pve-storage%3D$storeid")->@*) {
+        my ($name, $owner) = $volume->{name} =~ /\A\Q$storeid\E\.((?:vm|base)-(\d+)-\S+)\z/ or next;
         my $volid = "$storeid:" . $name =~ s/\.([a-z])/\u$1/gr;
         next if $volume->{state} eq 'DELETING';
         next if $vollist ? !grep { $_ eq $volid } @$vollist : defined $vmid && $owner != $vmid;
@@ -194,7 +195,7 @@ sub alloc_image ($class, $storeid, $scfg, $vmid, $fmt, $name, $kib) {
     die "the name '$name' does not begin with 'vm-$vmid-'\n" if $name && $name !~ /\Avm-$vmid-/;
     $name ||= $class->find_free_diskname($storeid, $scfg, $vmid);
     my %volume = (name => volume_name($storeid, $name), sizeBytes => whole_mib($kib * 1024));
-    call($scfg, POST => 'volumes', { %volume, labels => { tags => { 'pve-storage' => lc $storeid } } });
+    call($scfg, POST => 'volumes', { %volume, labels => { tags => { 'pve-storage' => $storeid } } });
     return $name;
 }
 
@@ -215,7 +216,9 @@ my sub unused ($class, $storeid, $scfg, $volname) {
 
 sub free_image ($class, $storeid, $scfg, $volname, @) {
     my $path = unused($class, $storeid, $scfg, $volname);
-    call($scfg, DELETE => "$path?with-snapshots=true&deferred=true", undef, unless => ['NO_SUCH_VOLUME']);
+    my $volume = call($scfg, GET => $path, undef, unless => ['NO_SUCH_VOLUME']) or return;
+    # Proxmox soon gives the name to another disk, which a request that comes late must spare.
+    call($scfg, DELETE => "$path?with-snapshots=true&deferred=true", undef, id => $volume->{id});
     return;
 }
 

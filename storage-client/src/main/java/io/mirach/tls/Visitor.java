@@ -138,7 +138,11 @@ public final class Visitor {
                         caller = judge();
                         // What anybody was let in for, such as Raft, is not for whoever it turns
                         // out to be.
-                        if (caller.role() != before.role() && caller.role() != Role.NODE) {
+                        boolean renamed =
+                                caller.role() == Role.GATEWAY
+                                        && !caller.name().equals(before.name());
+                        if (renamed
+                                || (caller.role() != before.role() && caller.role() != Role.NODE)) {
                             LOG.info("{} at {} is cut off", before.described(), address);
                             channel.close();
                         }

@@ -73,6 +73,8 @@ public final class Rights {
         }
         return Optional.ofNullable(trust.grants().get(sender.digest()))
                 .filter(grant -> grant.role() == sender.role())
+                // A platform may have enrolled the same key under another name.
+                .filter(grant -> grant.role() != Role.GATEWAY || grant.name().equals(sender.name()))
                 .map(grant -> Caller.of(sender.digest(), grant, sender.address()))
                 .orElseThrow(
                         () ->
