@@ -119,6 +119,18 @@ public final class NvmeHost {
                 .toList();
     }
 
+    /** Those that were connected under that name, to whichever subsystem. */
+    public List<Controller> controllers(HostIdentity host) {
+        return controllerFolders(machine).stream()
+                .filter(folder -> has(folder, "hostnqn", host.nqn()))
+                .flatMap(folder -> Machine.read(folder.resolve("subsysnqn")).stream())
+                // Until its first Connect is through, a controller shows "(efault)".
+                .filter(subsystem -> subsystem.startsWith("nqn."))
+                .distinct()
+                .flatMap(subsystem -> controllers(subsystem).stream())
+                .toList();
+    }
+
     static List<Path> controllerFolders(Machine machine) {
         return Machine.list(machine.file("/sys/class/nvme"), "nvme\\d+");
     }
