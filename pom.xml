@@ -42,6 +42,8 @@
     <javalin.version>7.2.3</javalin.version>
     <!-- The one that Javalin brings. -->
     <jetty.version>12.1.12</jetty.version>
+    <grpc.version>1.85.1</grpc.version>
+    <protobuf.version>4.33.5</protobuf.version>
     <jna.version>5.17.0</jna.version>
     <pcollections.version>4.0.2</pcollections.version>
     <!-- The console's. ops/console/package.json has the same versions, for their types. -->
@@ -61,6 +63,12 @@
     <surefire.version>3.5.4</surefire.version>
 
     <mirach.errorprone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:UnusedVariable:ERROR -Xep:FutureReturnValueIgnored:OFF -XepExcludedPaths:.*/target/generated-sources/.*</mirach.errorprone>
+
+    <!-- For the modules that compile the CSI driver. They set protoc.input, and give two executions below their phases. -->
+    <protoc.os>linux</protoc.os>
+    <protoc.arch>x86_64</protoc.arch>
+    <protoc.file>${project.build.directory}/protoc-${protobuf.version}-${protoc.os}-${protoc.arch}.exe</protoc.file>
+    <protoc.output>${project.build.directory}/generated-sources/protobuf</protoc.output>
 
     <!-- To run integration tests alone: -DskipUnitTests -->
     <skipUnitTests>false</skipUnitTests>
@@ -249,6 +257,69 @@
         <artifactId>awaitility</artifactId>
         <version>${awaitility.version}</version>
       </dependency>
+      <!-- For the CSI driver alone, on our Netty. Without annotations, and the JSON that only clients read. -->
+      <dependency>
+        <groupId>io.grpc</groupId>
+        <artifactId>grpc-netty</artifactId>
+        <version>${grpc.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>com.google.android</groupId>
+            <artifactId>annotations</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>com.google.code.findbugs</groupId>
+            <artifactId>jsr305</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>com.google.code.gson</groupId>
+            <artifactId>gson</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>com.google.errorprone</groupId>
+            <artifactId>error_prone_annotations</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>com.google.guava</groupId>
+            <artifactId>listenablefuture</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>com.google.j2objc</groupId>
+            <artifactId>j2objc-annotations</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>animal-sniffer-annotations</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>io.grpc</groupId>
+        <artifactId>grpc-stub</artifactId>
+        <version>${grpc.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>io.grpc</groupId>
+        <artifactId>grpc-protobuf-lite</artifactId>
+        <version>${grpc.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>com.google.protobuf</groupId>
+        <artifactId>protobuf-javalite</artifactId>
+        <version>${protobuf.version}</version>
+      </dependency>
     </dependencies>
   </dependencyManagement>
 
@@ -309,6 +380,64 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-dependency-plugin</artifactId>
           <version>3.8.1</version>
+          <executions>
+            <execution>
+              <id>fetch-protoc</id>
+              <phase>none</phase>
+              <goals>
+                <goal>copy</goal>
+              </goals>
+              <configuration>
+                <artifactItems>
+                  <artifactItem>
+                    <groupId>com.google.protobuf</groupId>
+                    <artifactId>protoc</artifactId>
+                    <version>${protobuf.version}</version>
+                    <classifier>${protoc.os}-${protoc.arch}</classifier>
+                    <type>exe</type>
+                  </artifactItem>
+                </artifactItems>
+                <outputDirectory>${project.build.directory}</outputDirectory>
+              </configuration>
+            </execution>
+          </executions>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-antrun-plugin</artifactId>
+          <version>3.1.0</version>
+          <executions>
+            <execution>
+              <id>generate-csi-messages</id>
+              <phase>none</phase>
+              <goals>
+                <goal>run</goal>
+              </goals>
+              <configuration>
+                <target>
+                  <property name="fresh" location="${project.build.directory}/protoc-output"/>
+                  <delete dir="${fresh}"/>
+                  <mkdir dir="${fresh}"/>
+                  <chmod file="${protoc.file}" perm="+x"/>
+                  <exec executable="${protoc.file}" dir="${protoc.input}" failonerror="true">
+                    <arg value="--java_out=lite:${fresh}"/>
+                    <arg value="csi.proto"/>
+                  </exec>
+                  <!-- Files that stay the same keep their time, or each build would compile the module. -->
+                  <copy todir="${protoc.output}" overwrite="true">
+                    <fileset dir="${fresh}">
+                      <different targetdir="${protoc.output}"/>
+                    </fileset>
+                  </copy>
+                  <delete>
+                    <fileset dir="${protoc.output}">
+                      <present present="srconly" targetdir="${fresh}"/>
+                    </fileset>
+                  </delete>
+                </target>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -489,6 +618,28 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <profile>
+      <id>aarch64</id>
+      <activation>
+        <os>
+          <arch>aarch64</arch>
+        </os>
+      </activation>
+      <properties>
+        <protoc.arch>aarch_64</protoc.arch>
+      </properties>
+    </profile>
+    <profile>
+      <id>mac</id>
+      <activation>
+        <os>
+          <family>mac</family>
+        </os>
+      </activation>
+      <properties>
+        <protoc.os>osx</protoc.os>
+      </properties>
     </profile>
   </profiles>
 </project>

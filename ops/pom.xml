@@ -15,6 +15,7 @@
     <mirach.home>${project.build.directory}/mirach</mirach.home>
     <!-- These tests start processes, and two keep two cores busy. -->
     <mirach.it.forks>2</mirach.it.forks>
+    <protoc.input>${project.basedir}/src/main/proto</protoc.input>
   </properties>
 
   <dependencies>
@@ -36,6 +37,22 @@
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
       <scope>compile</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-netty</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-stub</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-protobuf-lite</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.google.protobuf</groupId>
+      <artifactId>protobuf-javalite</artifactId>
     </dependency>
     <!-- Drives Chromium, by the machine's own Node.js: the bundle has one for every platform. -->
     <dependency>
@@ -67,11 +84,30 @@
 
   <build>
     <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-compile</id>
+            <configuration>
+              <compileSourceRoots>
+                <root>${project.build.sourceDirectory}</root>
+                <root>${protoc.output}</root>
+              </compileSourceRoots>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <!-- target/mirach is the distribution: bin, conf, docs, lib, systemd and the SBOM. The launcher of the checkout runs from it too. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
+          <execution>
+            <id>fetch-protoc</id>
+            <phase>initialize</phase>
+          </execution>
           <execution>
             <id>assemble-lib</id>
             <phase>package</phase>
@@ -157,8 +193,11 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-antrun-plugin</artifactId>
-        <version>3.1.0</version>
         <executions>
+          <execution>
+            <id>generate-csi-messages</id>
+            <phase>generate-sources</phase>
+          </execution>
           <execution>
             <id>check-jars</id>
             <phase>package</phase>

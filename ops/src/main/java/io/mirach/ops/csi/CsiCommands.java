@@ -1,0 +1,29 @@
+package io.mirach.ops.csi;
+
+import io.mirach.cli.CommandProvider;
+import java.util.List;
+import picocli.CommandLine.Command;
+
+/** Contributes {@code mirach csi}. */
+public final class CsiCommands implements CommandProvider {
+    @Command(
+            name = "csi",
+            description = "Run the parts of the CSI driver for Kubernetes.",
+            synopsisSubcommandLabel = "COMMAND",
+            subcommands = {
+                CsiControllerCommand.class,
+                CsiNodeCommand.class,
+                CsiGatewayCommand.class
+            })
+    static final class Csi {}
+
+    @Override
+    public List<Object> commands() {
+        return List.of(new Csi());
+    }
+
+    @Override
+    public int place() {
+        return 105;
+    }
+}

@@ -1,0 +1,100 @@
+package io.mirach.ops.csi;
+
+import io.mirach.admin.AdminClient;
+import io.mirach.cli.CliContext;
+import io.mirach.cli.ClusterChoice;
+import io.mirach.cli.MirachCommand;
+import io.mirach.config.ConfigText;
+import io.mirach.ops.csi.controller.Cluster;
+import io.mirach.ops.csi.controller.ControllerService;
+import io.mirach.ops.csi.controller.Upkeep;
+import io.mirach.ops.csi.rpc.Rpc;
+import io.mirach.ops.csi.rpc.SocketServer;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import io.mirach.tls.Token;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code mirach csi controller}. */
+@Command(
+        name = "controller",
+        description = "Create, publish and delete volumes for Kubernetes' sidecars, until SIGTERM.",
+        footer = {
+            "",
+            "Example:",
+            "  mirach csi controller --socket /csi/csi.sock --endpoint node1:7480 --ca ca.pem --token-file token"
+        })
+@SuppressWarnings("NullAway.Init") // picocli sets the fields
+final class CsiControllerCommand implements Callable<Integer> {
+    @Spec CommandSpec spec;
+
+    @Option(
+            names = "--socket",
+            required = true,
+            paramLabel = "PATH",
+            description = "Where to listen.")
+    Path socket;
+
+    @Option(
+            names = "--endpoint",
+            paramLabel = "NODES",
+            description =
+                    "HTTP addresses of nodes, HOST:PORT[,HOST:PORT...]. Default: MIRACH_ENDPOINT, else the dev cluster or the login.")
+    Optional<String> endpoint = Optional.empty();
+
+    @Option(
+            names = "--token-file",
+            paramLabel = "FILE",
+            description =
+                    "Holds a token of the role platform; it is read again when that is refused. Default: the token in MIRACH_TOKEN, else the login.")
+    Optional<Path> tokenFile = Optional.empty();
+
+    @Option(
+            names = "--ca",
+            paramLabel = "FILE",
+            description = "The cluster's CA, in PEM. Default: MIRACH_CA.")
+    Optional<Path> authority = Optional.empty();
+
+    @Override
+    public Integer call() throws InterruptedException {
+        CliContext context = MirachCommand.contextOf(spec);
+        Cluster cluster = new Cluster(() -> connect(context));
+        SocketServer server =
+                new SocketServer(
+                        socket, Rpc.identity(), ControllerService.of(cluster, context.clock()));
+        return Serving.run(
+                spec,
+                new Upkeep(cluster, context.clock()),
+                Upkeep.INTERVAL,
+                new CompletableFuture<>(),
+                server);
+    }
+
+    private AdminClient connect(CliContext context) {
+        Map<String, String> environment = new HashMap<>(context.environment());
+        tokenFile.ifPresent(file -> environment.put("MIRACH_TOKEN", token(file)));
+        authority.ifPresent(file -> environment.put("MIRACH_CA", file.toString()));
+        return new ClusterChoice(
+                        new CliContext(environment, context.home(), false, context.clock()),
+                        endpoint)
+                .client();
+    }
+
+    private static String token(Path file) {
+        String text = ConfigText.read(file).strip();
+        if (Token.parse(text).isEmpty()) {
+            throw new MirachException(ErrorCode.INVALID_CONFIG, file + " holds no token")
+                    .withRemedy("mirach token create NAME --role platform --project PROJECT");
+        }
+        return text;
+    }
+}

@@ -1,0 +1,238 @@
+package io.mirach.ops.csi.controller;
+
+import io.grpc.Status;
+import io.mirach.admin.AdminClient;
+import io.mirach.admin.CloneRequest;
+import io.mirach.admin.CreateVolumeRequest;
+import io.mirach.admin.PlatformClient;
+import io.mirach.admin.ResizeRequest;
+import io.mirach.admin.VolumeView;
+import io.mirach.model.Block;
+import io.mirach.model.IoLimitsChange;
+import io.mirach.model.SnapshotName;
+import io.mirach.model.Volume;
+import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeName;
+import io.mirach.ops.csi.rpc.Access;
+import io.mirach.ops.csi.rpc.Fields;
+import io.mirach.ops.csi.rpc.Patience;
+import io.mirach.ops.csi.rpc.Rpc;
+import io.mirach.ops.csi.rpc.Turns;
+import io.mirach.ops.csi.wire.CapacityRange;
+import io.mirach.ops.csi.wire.ControllerExpandVolumeRequest;
+import io.mirach.ops.csi.wire.ControllerExpandVolumeResponse;
+import io.mirach.ops.csi.wire.CreateVolumeResponse;
+import io.mirach.ops.csi.wire.DeleteVolumeRequest;
+import io.mirach.ops.csi.wire.ValidateVolumeCapabilitiesRequest;
+import io.mirach.ops.csi.wire.ValidateVolumeCapabilitiesResponse;
+import io.mirach.ops.csi.wire.VolumeContentSource;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/** Creates, expands and deletes volumes. */
+record Volumes(Cluster cluster, Turns turns, Patience patience) {
+    // Not the parent in the volume's view: that goes when a clone is flattened.
+    private static final String SOURCE_TAG = "csi-source";
+    private static final String NAME_TAG = "csi-name";
+    private static final long DEFAULT_BYTES = 1L << 30;
+    // mkfs.xfs refuses less.
+    private static final long XFS_BYTES = 300L << 20;
+
+    /**
+     * A request, checked.
+     *
+     * @param source VOLUME or VOLUME@SNAPSHOT; empty for none
+     */
+    private record Wish(
+            String name,
+            Sizes sizes,
+            long floorBytes,
+            String source,
+            VolumeLabels labels,
+            IoLimitsChange limits) {}
+
+    CreateVolumeResponse create(io.mirach.ops.csi.wire.CreateVolumeRequest request)
+            throws InterruptedException {
+        Wish wish = wish(request);
+        try (Turns.Turn turn = turns.take(wish.name())) {
+            VolumeView volume = cluster.call(client -> create(client, wish));
+            io.mirach.ops.csi.wire.Volume.Builder answer =
+                    io.mirach.ops.csi.wire.Volume.newBuilder()
+                            .setVolumeId(volume.name())
+                            .setCapacityBytes(volume.sizeBytes());
+            if (!wish.source().isEmpty()) {
+                answer.setContentSource(request.getVolumeContentSource());
+            }
+            return CreateVolumeResponse.newBuilder().setVolume(answer).build();
+        }
+    }
+
+    private Wish wish(io.mirach.ops.csi.wire.CreateVolumeRequest request)
+            throws InterruptedException {
+        String csiName = Fields.required("name", request.getName());
+        long floorBytes = 0;
+        for (Access access : Access.of(request.getVolumeCapabilitiesList())) {
+            if (access.offered(Status.INVALID_ARGUMENT).fileSystem().equals(Access.XFS)) {
+                floorBytes = XFS_BYTES;
+            }
+        }
+        if (request.getAttributesCount() > 0) {
+            throw new IllegalArgumentException(
+                    "volume attributes classes are not offered; set limits in the storage class");
+        }
+        Parameters parameters = Parameters.of(request.getParametersMap());
+        Sizes sizes = Sizes.of(request.getCapacityRange());
+        String source = source(request.getVolumeContentSource());
+        Map<String, String> tags = new HashMap<>(parameters.tags());
+        // CSI allows tabs and line breaks in names.
+        tags.put(NAME_TAG, csiName.replaceAll("\\s", " "));
+        if (!source.isEmpty()) {
+            tags.put(SOURCE_TAG, source);
+        } else if (sizes.leastBytes() == 0) {
+            floorBytes =
+                    Math.max(
+                            floorBytes,
+                            Math.min(DEFAULT_BYTES, sizes.mostBytes() / Block.BYTES * Block.BYTES));
+        }
+        VolumeLabels labels = new VolumeLabels(VolumeLabels.DEFAULT_PROJECT, tags);
+        return new Wish(
+                cluster.nameFor(csiName), sizes, floorBytes, source, labels, parameters.limits());
+    }
+
+    private static String source(VolumeContentSource source) {
+        if (source.hasSnapshot()) {
+            String id = Fields.required("the source's snapshot_id", source.getSnapshot().getId());
+            return SnapshotName.parse(id)
+                    .orElseThrow(
+                            () ->
+                                    Rpc.failure(
+                                            Status.NOT_FOUND, "there is no snapshot '" + id + "'"))
+                    .toString();
+        }
+        return source.hasVolume() ? Fields.volume(source.getVolume().getId()) : "";
+    }
+
+    private VolumeView create(AdminClient client, Wish wish) throws InterruptedException {
+        Supplier<Optional<VolumeView>> look = () -> Cluster.find(() -> client.volume(wish.name()));
+        VolumeView volume = look.get().orElseGet(() -> make(client, wish));
+        if (!wish.sizes().allows(volume.sizeBytes())
+                || !wish.source().equals(volume.labels().tags().getOrDefault(SOURCE_TAG, ""))
+                || !wish.limits().applyTo(volume.limits()).equals(volume.limits())) {
+            throw Rpc.failure(
+                    Status.ALREADY_EXISTS,
+                    "volume " + wish.name() + " has another size, source or limit");
+        }
+        Predicate<VolumeView> usable = now -> now.state() == Volume.State.AVAILABLE;
+        return usable.test(volume)
+                ? volume
+                : patience.until(() -> look.get().filter(usable))
+                        .orElseThrow(
+                                () ->
+                                        Rpc.failure(
+                                                Status.UNAVAILABLE,
+                                                "volume "
+                                                        + wish.name()
+                                                        + " is still being created"));
+    }
+
+    private static VolumeView make(AdminClient client, Wish wish) {
+        if (wish.source().isEmpty()) {
+            return client.createVolume(
+                    new CreateVolumeRequest(
+                            wish.name(),
+                            wish.sizes().smallest(wish.floorBytes()),
+                            0,
+                            false,
+                            wish.labels(),
+                            Optional.of(wish.limits())));
+        }
+        Optional<SnapshotName> snapshot = SnapshotName.parse(wish.source());
+        String parent = snapshot.map(SnapshotName::volume).orElse(wish.source());
+        long sourceBytes =
+                snapshot.isPresent()
+                        ? client.snapshot(snapshot.get()).sizeBytes()
+                        : client.volume(parent).sizeBytes();
+        long sizeBytes = wish.sizes().smallest(Math.max(sourceBytes, wish.floorBytes()));
+        return client.cloneVolume(
+                parent,
+                new CloneRequest(
+                        wish.name(),
+                        snapshot.map(SnapshotName::name),
+                        Optional.of(sizeBytes),
+                        Optional.of(wish.labels()),
+                        Optional.of(wish.limits()),
+                        true));
+    }
+
+    void delete(DeleteVolumeRequest request) throws InterruptedException {
+        String name = Fields.required("volume_id", request.getVolumeId());
+        if (VolumeName.isValid(name)) {
+            try (Turns.Turn turn = turns.take(name)) {
+                cluster.remove(
+                        client -> new PlatformClient(client).deleteKeepingSnapshots(name, true));
+            }
+        }
+    }
+
+    ControllerExpandVolumeResponse expand(ControllerExpandVolumeRequest request)
+            throws InterruptedException {
+        if (request.getCapacityRange().equals(CapacityRange.getDefaultInstance())) {
+            throw new IllegalArgumentException("capacity_range is missing");
+        }
+        Sizes sizes = Sizes.of(request.getCapacityRange());
+        String name = Fields.volume(request.getVolumeId());
+        try (Turns.Turn turn = turns.take(name)) {
+            return ControllerExpandVolumeResponse.newBuilder()
+                    .setCapacityBytes(
+                            cluster.call(client -> expand(client, name, sizes)).sizeBytes())
+                    // Also for a raw block device: only its node knows when it has grown.
+                    .setNodeExpansionRequired(true)
+                    .build();
+        }
+    }
+
+    private VolumeView expand(AdminClient client, String name, Sizes sizes)
+            throws InterruptedException {
+        VolumeView volume = client.volume(name);
+        long sizeBytes = sizes.smallest(0);
+        if (volume.sizeBytes() >= sizeBytes) {
+            return volume;
+        }
+        if (volume.resizingToBytes().orElse(0L) < sizeBytes) {
+            client.resizeVolume(name, new ResizeRequest(sizeBytes, false, false));
+        }
+        return patience.until(
+                        () ->
+                                Optional.of(client.volume(name))
+                                        .filter(now -> now.sizeBytes() >= sizeBytes))
+                .orElseThrow(
+                        () ->
+                                Rpc.failure(
+                                        Status.UNAVAILABLE,
+                                        "volume " + name + " is still growing"));
+    }
+
+    ValidateVolumeCapabilitiesResponse validate(ValidateVolumeCapabilitiesRequest request)
+            throws InterruptedException {
+        List<Access> asked = Access.of(request.getVolumeCapabilitiesList());
+        String name = Fields.volume(request.getVolumeId());
+        cluster.call(client -> client.volume(name));
+        ValidateVolumeCapabilitiesResponse.Builder answer =
+                ValidateVolumeCapabilitiesResponse.newBuilder();
+        asked.stream()
+                .flatMap(access -> access.objection().stream())
+                .findFirst()
+                .ifPresentOrElse(
+                        answer::setMessage,
+                        () ->
+                                answer.setConfirmed(
+                                        ValidateVolumeCapabilitiesResponse.Confirmed.newBuilder()
+                                                .addAllVolumeCapabilities(
+                                                        request.getVolumeCapabilitiesList())));
+        return answer.build();
+    }
+}

@@ -1,0 +1,190 @@
+package io.mirach.ops.csi.node;
+
+import io.grpc.Status;
+import io.mirach.ops.csi.rpc.Access;
+import io.mirach.ops.csi.rpc.Rpc;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A block device of this node.
+ *
+ * @param name the kernel's, such as nvme0n1 or loop3
+ */
+record Disk(String name) {
+    private static final Logger LOG = LoggerFactory.getLogger(Disk.class);
+    private static final Path SYS = Path.of("/sys/block");
+    private static final int SECTOR_BYTES = 512;
+    private static final int SIGNATURE_BYTES = 1 << 20;
+    private static final int BLKID_FOUND_NOTHING = 2;
+
+    Path file() {
+        return Path.of("/dev", name);
+    }
+
+    /** Empty once the disk is gone. */
+    private String attribute(String attribute) {
+        try {
+            return Files.readString(SYS.resolve(name).resolve(attribute)).strip();
+        } catch (IOException gone) {
+            return "";
+        }
+    }
+
+    long sizeBytes() {
+        return Long.parseLong("0" + attribute("size")) * SECTOR_BYTES;
+    }
+
+    boolean isReadOnly() {
+        return attribute("ro").equals("1");
+    }
+
+    boolean isSourceOf(Mount mount) {
+        return mount.isDevice()
+                ? mount.deviceName().equals(name)
+                : mount.device().equals(attribute("dev"));
+    }
+
+    boolean isLoop() {
+        return name.matches("loop\\d+");
+    }
+
+    /** A read-only mount does not keep anybody from writing to a device; this does. */
+    Disk makeReadOnlyLoop() throws IOException, InterruptedException {
+        Program.run("losetup", "--find", "--read-only", "--direct-io=on", file().toString());
+        List<Mount> mounts = Mount.all();
+        return loops().stream()
+                .filter(loop -> mounts.stream().noneMatch(loop::isSourceOf))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** Those of {@link #makeReadOnlyLoop}. The kubelet's own are on other files. */
+    List<Disk> loops() throws IOException {
+        try (Stream<Path> all = Files.list(SYS)) {
+            return all.map(folder -> new Disk(String.valueOf(folder.getFileName())))
+                    // The kernel leaves out /dev once the container that made it has ended.
+                    .filter(
+                            each ->
+                                    each.isLoop()
+                                            && each.isReadOnly()
+                                            && each.attribute("loop/backing_file")
+                                                    .matches("(/dev)?/" + Pattern.quote(name)))
+                    .toList();
+        }
+    }
+
+    void detachLoop() throws IOException, InterruptedException {
+        if (!attribute("loop/backing_file").isEmpty()) {
+            Program.run("losetup", "--detach", file().toString());
+        }
+    }
+
+    /** Mounts its file system, and first makes one if the disk is blank. */
+    void mount(Path point, Access access) throws IOException, InterruptedException {
+        String type = fileSystem(access);
+        List<String> options = new ArrayList<>(access.mountFlags());
+        options.add(access.readsOnly() ? "ro" : "rw");
+        if (type.equals(Access.XFS)) {
+            // A clone has its parent's UUID.
+            options.add("nouuid");
+        }
+        Program mount =
+                Program.attempt(
+                        "mount",
+                        "-t",
+                        type,
+                        "-o",
+                        String.join(",", options),
+                        file().toString(),
+                        point.toString());
+        if (mount.exitCode() != 0 && isReadOnly()) {
+            throw Rpc.failure(
+                    Status.FAILED_PRECONDITION,
+                    mount.output()
+                            + " A snapshot of a mounted volume has a journal to replay: mount it for writing once, or use the mount option norecovery");
+        }
+        mount.succeeded();
+    }
+
+    private String fileSystem(Access access) throws IOException, InterruptedException {
+        Program blkid = probe();
+        if (blkid.exitCode() == BLKID_FOUND_NOTHING && blkid.output().isEmpty()) {
+            return format(access);
+        }
+        List<String> found =
+                blkid.succeeded().lines().filter(line -> line.matches("(PT)?TYPE=.*")).toList();
+        return Stream.of(Access.EXT4, Access.XFS)
+                .filter(type -> found.contains("TYPE=" + type))
+                .filter(type -> access.fileSystem().isEmpty() || access.fileSystem().equals(type))
+                .findFirst()
+                .orElseThrow(
+                        () ->
+                                Rpc.failure(
+                                        Status.FAILED_PRECONDITION,
+                                        "the volume holds "
+                                                + found
+                                                + ", not the file system that is asked for; it is left as it is"));
+    }
+
+    /** Of a disk that it cannot read, blkid says the same as of a blank one. */
+    private Program probe() throws IOException, InterruptedException {
+        // While the device is open, blkid gets from the page cache what was read here.
+        try (RandomAccessFile device = new RandomAccessFile(file().toFile(), "r")) {
+            byte[] bytes = new byte[SIGNATURE_BYTES];
+            device.readFully(bytes);
+            device.seek(sizeBytes() - bytes.length);
+            device.readFully(bytes);
+            return Program.attempt("blkid", "--probe", "--output", "export", file().toString());
+        }
+    }
+
+    private String format(Access access) throws IOException, InterruptedException {
+        if (access.readsOnly()) {
+            throw Rpc.failure(
+                    Status.FAILED_PRECONDITION,
+                    "the volume has no file system, and may only be read");
+        }
+        String type = access.fileSystem().isEmpty() ? Access.EXT4 : access.fileSystem();
+        LOG.info("Making {} on {}", type, file());
+        // There is nothing to discard, and no root who needs blocks of his own.
+        if (type.equals(Access.XFS)) {
+            Program.run("mkfs.xfs", "-q", "-K", file().toString());
+        } else {
+            Program.run(
+                    "mkfs.ext4",
+                    "-q",
+                    "-b",
+                    "4096",
+                    "-m",
+                    "0",
+                    "-E",
+                    "nodiscard",
+                    file().toString());
+        }
+        return type;
+    }
+
+    /** Lets what stands on the disk have all of it. Does nothing if that is so. */
+    void grow(Mount mount) throws IOException, InterruptedException {
+        for (Disk loop : loops()) {
+            Program.run("losetup", "--set-capacity", loop.file().toString());
+        }
+        if (mount.isDevice() || mount.isReadOnly()) {
+            return;
+        }
+        if (mount.type().equals(Access.XFS)) {
+            Program.run("xfs_growfs", "-d", mount.point().toString());
+        } else {
+            Program.run("resize2fs", file().toString());
+        }
+    }
+}

@@ -1,0 +1,446 @@
+package io.mirach.ops.csi;
+
+import static io.grpc.Status.Code.ABORTED;
+import static io.grpc.Status.Code.ALREADY_EXISTS;
+import static io.grpc.Status.Code.FAILED_PRECONDITION;
+import static io.grpc.Status.Code.INVALID_ARGUMENT;
+import static io.grpc.Status.Code.NOT_FOUND;
+import static io.grpc.Status.Code.OK;
+import static io.grpc.Status.Code.OUT_OF_RANGE;
+import static io.grpc.Status.Code.RESOURCE_EXHAUSTED;
+import static io.grpc.Status.Code.UNAUTHENTICATED;
+import static io.mirach.ops.csi.CsiCaller.BLOCK;
+import static io.mirach.ops.csi.CsiCaller.EXT4;
+import static io.mirach.ops.csi.CsiCaller.MIB;
+import static io.mirach.ops.csi.CsiCaller.block;
+import static io.mirach.ops.csi.CsiCaller.creation;
+import static io.mirach.ops.csi.CsiCaller.deletion;
+import static io.mirach.ops.csi.CsiCaller.expansion;
+import static io.mirach.ops.csi.CsiCaller.mount;
+import static io.mirach.ops.csi.CsiCaller.publication;
+import static io.mirach.ops.csi.CsiCaller.range;
+import static io.mirach.ops.csi.CsiCaller.snapshotOf;
+import static io.mirach.ops.csi.CsiCaller.source;
+import static io.mirach.ops.csi.CsiCaller.withdrawal;
+import static io.mirach.ops.csi.CsiCluster.LIMIT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.grpc.Context;
+import io.grpc.Status;
+import io.mirach.admin.AdminClient;
+import io.mirach.admin.GatewayView;
+import io.mirach.admin.HostOrderView;
+import io.mirach.admin.PlatformClient;
+import io.mirach.admin.VolumeView;
+import io.mirach.admin.access.AccessClient;
+import io.mirach.cli.CliClock;
+import io.mirach.model.IoLimits;
+import io.mirach.model.VolumeLabels;
+import io.mirach.ops.clients.Command;
+import io.mirach.ops.csi.controller.Cluster;
+import io.mirach.ops.csi.controller.Upkeep;
+import io.mirach.ops.csi.rpc.NodeId;
+import io.mirach.ops.csi.wire.ControllerExpandVolumeResponse;
+import io.mirach.ops.csi.wire.CreateVolumeRequest;
+import io.mirach.ops.csi.wire.DeleteSnapshotRequest;
+import io.mirach.ops.csi.wire.ListSnapshotsRequest;
+import io.mirach.ops.csi.wire.ListSnapshotsResponse;
+import io.mirach.ops.csi.wire.Snapshot;
+import io.mirach.ops.csi.wire.ValidateVolumeCapabilitiesRequest;
+import io.mirach.ops.csi.wire.ValidateVolumeCapabilitiesResponse;
+import io.mirach.ops.csi.wire.Volume;
+import io.mirach.ops.csi.wire.VolumeCapability;
+import io.mirach.ops.csi.wire.VolumeCapability.Mode;
+import io.mirach.raft.LoopbackPorts;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * CSI's rules, over gRPC against a closed cluster. {@link CsiGuestIT} has those that need disks.
+ */
+@Tag("slow")
+class CsiIT {
+    @TempDir static Path folder;
+    private static CsiCluster cluster;
+    private static Command.Running controller;
+    private static Command.Running gatewayB;
+    private static CsiCaller csi;
+    private static NodeId a;
+    private static NodeId b;
+
+    @BeforeAll
+    static void start() throws IOException {
+        cluster = new CsiCluster(folder);
+        cluster.form();
+        controller = cluster.startController();
+        a = NodeId.of("a", folder.resolve("a"));
+        b = NodeId.of("b", folder.resolve("b"));
+        cluster.startGateway("a", LoopbackPorts.findFree(1));
+        gatewayB = cluster.startGateway("b", LoopbackPorts.findFree(1));
+        csi = new CsiCaller(folder.resolve("controller.sock"));
+        csi.enrol(a);
+        csi.enrol(b);
+    }
+
+    @AfterAll
+    static void stop() throws IOException {
+        Optional.ofNullable(csi).ifPresent(CsiCaller::close);
+        cluster.close();
+    }
+
+    private static String volume(String name) {
+        return csi.create(creation(name, 8 * MIB)).getVolumeId();
+    }
+
+    private static List<String> hosts(String volume) {
+        return cluster.root().volume(volume).hosts().stream().map(HostOrderView::host).toList();
+    }
+
+    private static DeleteSnapshotRequest.Builder dropping(String snapshot) {
+        return DeleteSnapshotRequest.newBuilder().setSnapshotId(snapshot);
+    }
+
+    private static ListSnapshotsResponse list(ListSnapshotsRequest.Builder request) {
+        return csi.call(request, ListSnapshotsResponse.getDefaultInstance());
+    }
+
+    @Test
+    void aClaimBecomesOneVolumeWithItsTagsAndLimits() {
+        CreateVolumeRequest.Builder request =
+                creation("pvc-\t\u00e4", 8 * MIB + 1)
+                        .putParameters("readIops", "500")
+                        .putParameters("writeBytesPerSecond", "10Mi")
+                        .putParameters("csi.storage.k8s.io/pvc/name", "data")
+                        .putParameters("csi.storage.k8s.io/pvc/namespace", "shop")
+                        .putParameters("csi.storage.k8s.io/pv/name", "pv");
+        Volume made = csi.create(request);
+        assertThat(made.getCapacityBytes()).isEqualTo(8 * MIB + 4096);
+        VolumeView view = cluster.root().volume(made.getVolumeId());
+        assertThat(view.labels())
+                .isEqualTo(
+                        new VolumeLabels(
+                                "k8s",
+                                Map.of(
+                                        "claim",
+                                        "data",
+                                        "namespace",
+                                        "shop",
+                                        "csi-name",
+                                        "pvc- \u00e4")));
+        assertThat(view.limits()).isEqualTo(new IoLimits(500, 0, 0, 10 * MIB, 1000));
+
+        assertThat(csi.create(request)).isEqualTo(made);
+        assertThat(csi.create(request.clone().setCapacityRange(range(MIB, 0)))).isEqualTo(made);
+        csi.refuses(request.clone().setCapacityRange(range(9 * MIB, 0)), ALREADY_EXISTS, "size");
+        csi.refuses(request.clone().setCapacityRange(range(MIB, MIB)), ALREADY_EXISTS, "size");
+        csi.refuses(request.clone().putParameters("readIops", "1"), ALREADY_EXISTS, "limit");
+        csi.refuses(request.clone().setVolumeContentSource(source("x")), ALREADY_EXISTS, "source");
+
+        Volume clone = csi.create(creation("plain", 0).setVolumeContentSource(source(view.name())));
+        assertThat(cluster.root().volume(clone.getVolumeId()).limits()).isEqualTo(IoLimits.NONE);
+        assertThat(cluster.root().volume(clone.getVolumeId()).labels().tags())
+                .doesNotContainKey("claim");
+        for (String id : List.of(view.name(), view.name(), "No volume/..")) {
+            csi.call(deletion(id));
+        }
+        assertThat(cluster.root().volumes()).noneMatch(each -> each.id() == view.id());
+    }
+
+    @Test
+    void whatCannotBeMadeIsRefusedWithItsCode() {
+        csi.refuses(creation("", MIB), INVALID_ARGUMENT, "name");
+        csi.refuses(creation("x", MIB).clearVolumeCapabilities(), INVALID_ARGUMENT, "capabilities");
+        csi.refuses(creation("x", -1), INVALID_ARGUMENT, "negative");
+        csi.refuses(creation("x", Long.MAX_VALUE), OUT_OF_RANGE, "1 PiB");
+        csi.refuses(
+                creation("x", 0).setCapacityRange(range(MIB + 1, MIB + 2)), OUT_OF_RANGE, "needs");
+        csi.refuses(creation("x", MIB).putParameters("iops", "1"), INVALID_ARGUMENT, "readIops");
+        csi.refuses(creation("x", MIB).putParameters("readIops", "-1"), INVALID_ARGUMENT, "5000");
+        csi.refuses(
+                creation("x", MIB).putParameters("readBytesPerSecond", "1"),
+                INVALID_ARGUMENT,
+                "64 KiB");
+        csi.refuses(creation("x", MIB).putAttributes("readIops", "1"), INVALID_ARGUMENT, "classes");
+        csi.refuses(
+                creation("x", MIB).addVolumeCapabilities(mount("ntfs", Mode.SINGLE_NODE_WRITER)),
+                INVALID_ARGUMENT,
+                "ntfs");
+        VolumeCapability shared = mount("", Mode.MULTI_NODE_MULTI_WRITER);
+        csi.refuses(creation("x", MIB).addVolumeCapabilities(shared), INVALID_ARGUMENT, "Block");
+        for (String id : List.of("none", "none@none", "No", "No@")) {
+            csi.refuses(creation("x", MIB).setVolumeContentSource(source(id)), NOT_FOUND, "no");
+        }
+        csi.refuses(deletion(""), INVALID_ARGUMENT, "volume_id");
+        assertThat(csi.create(creation("default", 0)).getCapacityBytes()).isEqualTo(1024 * MIB);
+        Volume xfs =
+                csi.create(
+                        creation("xfs", MIB)
+                                .setVolumeCapabilities(0, mount("xfs", Mode.SINGLE_NODE_WRITER)));
+        assertThat(xfs.getCapacityBytes()).isEqualTo(300 * MIB);
+
+        ValidateVolumeCapabilitiesRequest.Builder question =
+                ValidateVolumeCapabilitiesRequest.newBuilder().setVolumeId(xfs.getVolumeId());
+        ValidateVolumeCapabilitiesResponse answer =
+                ValidateVolumeCapabilitiesResponse.getDefaultInstance();
+        csi.refuses(question, INVALID_ARGUMENT, "capabilities");
+        assertThat(
+                        csi.call(question.addVolumeCapabilities(BLOCK), answer)
+                                .getConfirmed()
+                                .getVolumeCapabilitiesList())
+                .containsExactly(BLOCK);
+        assertThat(csi.call(question.addVolumeCapabilities(shared), answer).hasConfirmed())
+                .isFalse();
+        csi.refuses(question.setVolumeId("none"), NOT_FOUND, "none");
+    }
+
+    @Test
+    void snapshotsVolumesAndClonesGoInAnyOrder() {
+        String volume = volume("parent");
+        Snapshot first = csi.snapshot(volume, "first");
+        String id = first.getSnapshotId();
+        assertThat(first.getReadyToUse()).isTrue();
+        assertThat(first.getSizeBytes()).isEqualTo(8 * MIB);
+        Snapshot second = csi.snapshot(volume, "second");
+        csi.refuses(snapshotOf(volume("other"), "first"), ALREADY_EXISTS, volume);
+        csi.refuses(snapshotOf("none", "third"), NOT_FOUND, "none");
+        csi.refuses(snapshotOf(volume, ""), INVALID_ARGUMENT, "name");
+        csi.refuses(snapshotOf("", "third"), INVALID_ARGUMENT, "id");
+        csi.refuses(dropping(""), INVALID_ARGUMENT, "snapshot_id");
+
+        csi.call(deletion(volume));
+        assertThat(csi.snapshot(volume, "first")).isEqualTo(first);
+        ListSnapshotsRequest.Builder pages =
+                ListSnapshotsRequest.newBuilder().setSourceVolumeId(volume).setMaxEntries(1);
+        ListSnapshotsResponse page = list(pages);
+        assertThat(page.getEntriesList())
+                .extracting(each -> each.getSnapshot())
+                .containsExactly(first);
+        assertThat(list(ListSnapshotsRequest.newBuilder().setSnapshotId(id)).getEntriesList())
+                .isEqualTo(page.getEntriesList());
+        csi.refuses(pages.clone().setStartingToken("x"), ABORTED, "starting_token");
+
+        CreateVolumeRequest.Builder restore =
+                creation("restored", 16 * MIB).setVolumeContentSource(source(id));
+        csi.refuses(restore.clone().setCapacityRange(range(MIB, MIB)), OUT_OF_RANGE, "needs");
+        Volume restored = csi.create(restore);
+        assertThat(restored.getCapacityBytes()).isEqualTo(16 * MIB);
+        assertThat(restored.getContentSource()).isEqualTo(source(id));
+        for (String each : List.of(id, id, "no snapshot")) {
+            csi.call(dropping(each));
+            assertThat(list(ListSnapshotsRequest.newBuilder().setSnapshotId(each)).getEntriesList())
+                    .isEmpty();
+        }
+        assertThat(csi.create(restore)).isEqualTo(restored);
+        csi.refuses(restore.setName("too late"), NOT_FOUND, "no");
+        page = list(pages.setStartingToken(page.getNextToken()));
+        assertThat(page.getEntriesList())
+                .extracting(each -> each.getSnapshot())
+                .containsExactly(second);
+        assertThat(page.getNextToken()).isEmpty();
+
+        csi.call(dropping(second.getSnapshotId()));
+        csi.call(deletion(restored.getVolumeId()));
+        await().atMost(LIMIT)
+                .until(
+                        () ->
+                                cluster.root().trash().stream()
+                                        .noneMatch(each -> each.name().equals(volume)));
+    }
+
+    @Test
+    void aVolumeIsAtOneNodeUnlessItsModeSaysOtherwise() {
+        String volume = volume("moved");
+        csi.call(withdrawal(volume, a));
+        Map<String, String> context = csi.publish(volume, a, EXT4);
+        assertThat(csi.publish(volume, a, EXT4)).isEqualTo(context);
+        VolumeCapability shared = block(Mode.MULTI_NODE_MULTI_WRITER);
+        VolumeCapability reading = mount("", Mode.MULTI_NODE_READER_ONLY);
+        csi.refuses(publication(volume, a, shared), ALREADY_EXISTS, "READ_WRITE");
+        csi.refuses(publication(volume, b, EXT4), FAILED_PRECONDITION, a.gateway());
+        csi.refuses(publication(volume, "stranger", EXT4), NOT_FOUND, "stranger");
+        csi.refuses(publication("none", a, EXT4), NOT_FOUND, "none");
+        csi.refuses(publication(volume, "", EXT4), INVALID_ARGUMENT, "node_id");
+        csi.refuses(
+                publication(volume, a, EXT4).clearVolumeCapability(),
+                INVALID_ARGUMENT,
+                "capability");
+        csi.refuses(deletion(volume), FAILED_PRECONDITION, "VOLUME_IN_USE");
+
+        ControllerExpandVolumeResponse grown =
+                ControllerExpandVolumeResponse.newBuilder()
+                        .setCapacityBytes(16 * MIB)
+                        .setNodeExpansionRequired(true)
+                        .build();
+        for (long sizeBytes : List.of(16 * MIB - 1, 16 * MIB, MIB)) {
+            assertThat(csi.call(expansion(volume, sizeBytes), grown)).isEqualTo(grown);
+        }
+        csi.refuses(expansion(volume, 0), INVALID_ARGUMENT, "capacity_range");
+        csi.refuses(expansion("none", MIB), NOT_FOUND, "none");
+
+        csi.call(withdrawal(volume, b));
+        csi.call(withdrawal(volume, "stranger"));
+        csi.call(withdrawal("none", a));
+        assertThat(hosts(volume)).containsExactly(a.host().nqn());
+        csi.call(withdrawal(volume, a));
+        assertThat(csi.publish(volume, a, shared).get("subsystem"))
+                .isNotEqualTo(context.get("subsystem"));
+        csi.refuses(publication(volume, b, reading), FAILED_PRECONDITION, "SHARED");
+        assertThat(csi.publish(volume, b, shared))
+                .containsEntry("namespace", context.get("namespace"));
+        csi.call(withdrawal(volume, ""));
+        csi.publish(volume, a, reading);
+        csi.publish(volume, b, reading);
+        assertThat(cluster.root().volume(volume).hosts())
+                .hasSize(2)
+                .noneMatch(order -> order.mode().writes());
+        csi.call(withdrawal(volume, ""));
+        csi.call(deletion(volume));
+    }
+
+    @Test
+    void aSilentNodeIsFencedAndNoCallThatWasCutOffEndsLate() {
+        String held = volume("held");
+        String cut = volume("cut");
+        csi.publish(held, b, EXT4);
+        CsiCluster.signal("STOP", gatewayB);
+        try {
+            csi.call(withdrawal(held, b));
+            assertThat(cluster.root().volume(held).attachments()).isEmpty();
+            csi.publish(held, a, EXT4);
+
+            Context.CancellableContext caller = Context.current().withCancellation();
+            CompletableFuture<Status.Code> call =
+                    CompletableFuture.supplyAsync(
+                            () -> csi.outcome(publication(cut, b, EXT4)),
+                            task -> new Thread(caller.wrap(task)).start());
+            await().atMost(LIMIT).until(() -> !hosts(cut).isEmpty());
+            caller.close();
+            assertThat(call.join()).isEqualTo(Status.Code.CANCELLED);
+            csi.refuses(withdrawal(cut, b), ABORTED, cut);
+            csi.refuses(deletion(cut), ABORTED, cut);
+            csi.call(withdrawal(held, a));
+
+            // Now the publication is half done, and nobody remembers it.
+            controller.process().destroyForcibly().onExit().join();
+            controller = cluster.startController();
+        } finally {
+            CsiCluster.signal("CONT", gatewayB);
+        }
+        String subsystem = cluster.root().volume(cut).hosts().get(0).subsystem();
+        assertThat(csi.publish(cut, b, EXT4)).containsEntry("subsystem", subsystem);
+        csi.call(withdrawal(cut, b));
+        assertThat(hosts(cut)).isEmpty();
+    }
+
+    @Test
+    void callsAtOnceMakeOneVolume() {
+        List<CompletableFuture<Status.Code>> calls =
+                Stream.generate(
+                                () ->
+                                        CompletableFuture.supplyAsync(
+                                                () -> csi.outcome(creation("rush", MIB)),
+                                                task -> new Thread(task).start()))
+                        .limit(16)
+                        .toList();
+        assertThat(calls.stream().map(CompletableFuture::join))
+                .contains(OK)
+                .isSubsetOf(OK, ABORTED);
+        assertThat(new PlatformClient(cluster.root()).volumesTagged("csi-name=rush")).hasSize(1);
+    }
+
+    @Test
+    void aRefusedTokenIsReadAgainAndStaysInItsProject() throws IOException {
+        String own = volume("same name");
+        cluster.asRoot(2, "project set small --max-volumes 1");
+        Files.writeString(folder.resolve("token"), cluster.token("second", "small"));
+        cluster.asRoot(2, "access revoke user csi");
+        try {
+            String other = volume("same name");
+            assertThat(cluster.root().volume(other).labels().project()).isEqualTo("small");
+            csi.refuses(creation("one more", MIB), RESOURCE_EXHAUSTED, "OVER_QUOTA");
+            csi.refuses(expansion(own, 16 * MIB), NOT_FOUND, own);
+            csi.call(deletion(own));
+            assertThat(cluster.root().volume(own).sizeBytes()).isEqualTo(8 * MIB);
+        } finally {
+            cluster.asRoot(2, "access revoke user second");
+            csi.refuses(deletion(own), UNAUTHENTICATED, "UNAUTHENTICATED");
+            Files.writeString(folder.resolve("token"), cluster.token("csi", "k8s"));
+        }
+        csi.call(deletion(own));
+    }
+
+    @Test
+    void upkeepRenewsTheTokenAndRemovesWhatHeldNothingForAWeek() {
+        AtomicLong nowNanos = new AtomicLong();
+        CliClock clock =
+                new CliClock() {
+                    @Override
+                    public long nanoTime() {
+                        return nowNanos.get();
+                    }
+
+                    @Override
+                    public long currentTimeMs() {
+                        throw new UnsupportedOperationException();
+                    }
+
+                    @Override
+                    public void pause(Duration time) {
+                        throw new UnsupportedOperationException();
+                    }
+                };
+        NodeId lost = NodeId.of("lost", folder.resolve("lost"));
+        int port = LoopbackPorts.findFree(1);
+        Command.Running gateway = cluster.startGateway("lost", port);
+        csi.enrol(lost);
+        String volume = volume("left behind");
+        csi.publish(volume, lost, EXT4);
+        gateway.process().destroyForcibly().onExit().join();
+        Supplier<List<GatewayView.State>> state =
+                () ->
+                        cluster.root().gateways().stream()
+                                .filter(each -> each.name().equals(lost.gateway()))
+                                .map(GatewayView::state)
+                                .toList();
+        await().atMost(LIMIT).until(() -> state.get().contains(GatewayView.State.DOWN));
+
+        AdminClient client = cluster.client(cluster.token("upkeep", "k8s"));
+        long endMs = new AccessClient(client).session().expiresAtMs();
+        Upkeep early = new Upkeep(new Cluster(() -> client), clock);
+        early.run();
+        await().atMost(LIMIT).until(() -> new AccessClient(client).session().expiresAtMs() > endMs);
+        nowNanos.addAndGet(Duration.ofDays(8).toNanos());
+        early.run();
+        assertThat(state.get()).as("it holds a volume").hasSize(1);
+
+        csi.call(withdrawal(volume, lost));
+        Upkeep upkeep = new Upkeep(new Cluster(() -> client), clock);
+        for (int days : List.of(0, 6)) {
+            nowNanos.addAndGet(Duration.ofDays(days).toNanos());
+            upkeep.run();
+            assertThat(state.get()).hasSize(1);
+        }
+        nowNanos.addAndGet(Duration.ofDays(1).toNanos());
+        upkeep.run();
+        assertThat(state.get()).isEmpty();
+
+        cluster.startGateway("lost", port);
+        csi.enrol(lost);
+        assertThat(state.get()).as("the node is back").hasSize(1);
+    }
+}
