@@ -26,6 +26,7 @@ class ArchitectureTest {
 
     private static final String STORE = "io.mirach.server.store";
     private static final String CHAOS = "io.mirach.ops.chaos";
+    private static final String CSI = "io.mirach.ops.csi";
 
     @ArchTest static final ArchRule modelKnowsNothing = knowsOnly("model");
     @ArchTest static final ArchRule protocol = knowsOnly("protocol", "model");
@@ -203,6 +204,21 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule chaosWorkload = partKnowsOnly(CHAOS, "workload", "cluster", "history");
+
+    @ArchTest
+    static final ArchRule grpcIsForCsiAlone =
+            noClasses()
+                    .that(not(resideInAPackage(CSI + "..")))
+                    .should()
+                    .dependOnClassesThat(resideInAnyPackage("io.grpc..", "com.google.protobuf.."));
+
+    @ArchTest
+    static final ArchRule csi =
+            knowsOnly("ops.csi", "admin", "host", "cli", "config", "tls", "protocol", "model");
+
+    @ArchTest static final ArchRule csiRpc = partKnowsOnly(CSI, "rpc", "wire");
+    @ArchTest static final ArchRule csiController = partKnowsOnly(CSI, "controller", "rpc", "wire");
+    @ArchTest static final ArchRule csiNode = partKnowsOnly(CSI, "node", "rpc", "wire");
 
     /**
      * Of a package's parts, one may know itself and the named ones, but neither the others nor what
