@@ -1,0 +1,28 @@
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: mirach
+  labels:
+    # The gateway and the node plug-in use the host's network and folders.
+    pod-security.kubernetes.io/enforce: privileged
+---
+apiVersion: storage.k8s.io/v1
+kind: CSIDriver
+metadata:
+  name: csi.mirach.io
+spec:
+  # Attaching gives the host order, and detaching fences.
+  attachRequired: true
+  podInfoOnMount: false
+  fsGroupPolicy: File
+  volumeLifecycleModes: [Persistent]
+---
+apiVersion: storage.k8s.io/v1
+kind: StorageClass
+metadata:
+  name: mirach
+provisioner: csi.mirach.io
+allowVolumeExpansion: true
+reclaimPolicy: Delete
+# Every node reaches every volume.
+volumeBindingMode: Immediate
