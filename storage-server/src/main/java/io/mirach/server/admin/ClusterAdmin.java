@@ -211,7 +211,8 @@ public final class ClusterAdmin {
     }
 
     HostAdmin hostAdmin() {
-        return new HostAdmin(leader, gatewayAdmin(), parts.service(), parts.observations());
+        return new HostAdmin(
+                leader, creations(), gatewayAdmin(), parts.service(), parts.observations());
     }
 
     AccessAdmin accessAdmin() {

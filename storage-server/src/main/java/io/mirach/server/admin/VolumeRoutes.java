@@ -233,22 +233,30 @@ final class VolumeRoutes {
                 .named("orderHost", "Have gateways offer a volume to a host over NVMe/TCP")
                 .takes(Parameter.WAIT)
                 .body(HostOrderRequest.class)
+                .repeatable()
                 .answers(
                         HostOrderView.class,
-                        (admin, request) ->
-                                admin.hostAdmin()
-                                        .order(
-                                                NamedVolume.of(request),
-                                                body(request, HostOrderRequest.class),
-                                                Query.of(request).patience()));
+                        (admin, request) -> {
+                            var body = body(request, HostOrderRequest.class);
+                            return admin.hostAdmin()
+                                    .order(
+                                            NamedVolume.of(request),
+                                            body,
+                                            Query.of(request).patience(),
+                                            IdempotencyKey.of(request, body));
+                        });
         routes.delete(Routes.VOLUME_HOST, Permission.CHANGE_VOLUMES)
                 .named("withdrawHost", "Withdraw a host's order, and fence it")
                 .details("It needs no live gateway, and also succeeds if the host has no order.")
+                .repeatable()
                 .does(
                         (admin, request) -> {
                             Exchange.endWithCaller();
                             admin.hostAdmin()
-                                    .withdraw(NamedVolume.of(request), request.pathParam("host"));
+                                    .withdraw(
+                                            NamedVolume.of(request),
+                                            request.pathParam("host"),
+                                            IdempotencyKey.of(request, List.of()));
                         });
     }
 

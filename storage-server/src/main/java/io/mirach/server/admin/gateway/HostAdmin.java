@@ -10,12 +10,15 @@ import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.server.admin.http.IdempotencyKey;
 import io.mirach.server.admin.http.Paging;
 import io.mirach.server.admin.leader.ClusterReports;
 import io.mirach.server.admin.leader.MetaLeader;
+import io.mirach.server.admin.volume.Creations;
 import io.mirach.server.admin.volume.NamedVolume;
 import io.mirach.server.cluster.ClusterService;
 import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.metadata.AboutVolume;
 import io.mirach.server.metadata.HostCommand;
 import java.time.Duration;
 import java.util.Comparator;
@@ -26,6 +29,7 @@ import java.util.UUID;
 /** The admin API's part about host orders, on the meta leader. Blocks. Thread-safe. */
 public record HostAdmin(
         MetaLeader leader,
+        Creations creations,
         GatewayAdmin gatewayAdmin,
         ClusterService service,
         NodeObservations observations) {
@@ -55,27 +59,35 @@ public record HostAdmin(
     /**
      * @param patience for how long to wait until a gateway can serve the host
      */
-    public HostOrderView order(NamedVolume named, HostOrderRequest request, Duration patience)
+    public HostOrderView order(
+            NamedVolume named,
+            HostOrderRequest request,
+            Duration patience,
+            Optional<IdempotencyKey> key)
             throws InterruptedException {
         ClusterImage image = leader.readyImage();
         VolumeId volume = named.in(image).id();
         leader.requireLevel(ClusterLevel.HOST_ORDERS, "a host order");
         String host = request.host();
-        long version =
-                leader.change(
+        List<String> gateways =
+                request.gateways().isEmpty()
+                        ? List.of(gatewayAdmin.only(image, named.in(image)))
+                        : request.gateways();
+        creations.changeOnce(
+                key,
+                () ->
+                        new AboutVolume(
+                                volume,
                                 new HostCommand.Order(
                                         volume,
                                         host,
                                         request.mode(),
-                                        request.gateways().isEmpty()
-                                                ? List.of(gatewayAdmin.only(image, named.in(image)))
-                                                : request.gateways(),
+                                        gateways,
                                         request.addresses(),
                                         UUID.randomUUID(),
                                         request.force(),
-                                        service.expired(volume)))
-                        .mapVersion();
-        ClusterImage ordered = leader.settled(now -> now.version() >= version);
+                                        service.expired(volume))));
+        ClusterImage ordered = leader.image();
         if (!patience.isZero()) {
             ordered =
                     leader.settled(
@@ -108,7 +120,7 @@ public record HostAdmin(
     }
 
     /** Returns once no placement group admits the host; a repetition no sooner. */
-    public void withdraw(NamedVolume named, String host) {
+    public void withdraw(NamedVolume named, String host, Optional<IdempotencyKey> key) {
         try {
             HostOrder.checkHost(host);
         } catch (IllegalArgumentException e) {
@@ -116,15 +128,16 @@ public record HostAdmin(
         }
         ClusterImage image = leader.readyImage();
         VolumeId volume = named.in(image).id();
-        long version =
-                image.accessTo(volume).orderOf(host).isPresent()
-                        ? leader.change(new HostCommand.Withdraw(volume, host)).mapVersion()
-                        : image.version();
+        // A key is noted also if there is no order: a late repetition must spare the host's next.
+        if (key.isPresent() || image.accessTo(volume).orderOf(host).isPresent()) {
+            creations.changeOnce(
+                    key, () -> new AboutVolume(volume, new HostCommand.Withdraw(volume, host)));
+        }
         ClusterImage fenced =
                 leader.settled(
-                        now -> now.version() >= version && isFenced(now.accessTo(volume), host),
+                        now -> isFenced(now.accessTo(volume), host),
                         AccessAdmin.FENCE_TIMEOUT.toMillis());
-        if (fenced.version() < version || !isFenced(fenced.accessTo(volume), host)) {
+        if (!isFenced(fenced.accessTo(volume), host)) {
             throw AccessAdmin.late(
                     "not all placement groups have fenced the host", AccessAdmin.FENCE_TIMEOUT);
         }

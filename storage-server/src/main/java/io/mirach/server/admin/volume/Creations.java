@@ -60,7 +60,7 @@ public final class Creations {
      *
      * @param change checks the request
      */
-    VolumeId changeOnce(Optional<IdempotencyKey> key, Supplier<AboutVolume> change) {
+    public VolumeId changeOnce(Optional<IdempotencyKey> key, Supplier<AboutVolume> change) {
         leader.awaitReady();
         if (key.isPresent() && leader.level().inForce() >= ClusterLevel.PLATFORMS) {
             return new VolumeId(
