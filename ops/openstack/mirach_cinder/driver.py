@@ -1,0 +1,258 @@
+"""What Cinder calls. Every call may be repeated, also after one that was cut off."""
+
+import re
+import time
+from typing import Any, Optional
+
+from cinder import exception, interface, objects
+from cinder.context import RequestContext
+from cinder.volume import configuration, driver
+from oslo_config import cfg
+from oslo_log import log
+from oslo_utils import units
+
+from mirach_cinder import __version__
+from mirach_cinder.api import Api, Json, MirachError, route, tolerating
+from mirach_cinder.hosts import HostOrders, check_connector, remove_lock
+from mirach_cinder.limits import limits_of
+
+LOG = log.getLogger(__name__)
+
+OPTIONS = [
+    cfg.ListOpt("mirach_endpoints", default=[], help="HOST:PORT of the HTTP API of several nodes."),
+    cfg.StrOpt("mirach_ca_file", help="The cluster's CA, as 'mirach ca show --pem' prints it."),
+    cfg.StrOpt("mirach_token_file", help="A file with a token of the role 'platform'."),
+    cfg.ListOpt("mirach_gateways", default=[], help="One or two gateways for hosts that have none of their name."),
+    cfg.BoolOpt("mirach_use_trash", default=False, help="Whether deleted volumes go to Mirach's trash."),
+    cfg.IntOpt("mirach_timeout", default=120, min=1, help="For how many seconds a request is repeated."),
+]
+cfg.CONF.register_opts(OPTIONS, group=configuration.SHARED_CONF_GROUP)
+
+_SOURCE_TAG = "cinder/source"
+_DAY_S = 24 * 60 * 60
+# Cinder asks for statistics every minute.
+_STATS_PATIENCE_S = 10
+
+
+@interface.volumedriver
+class MirachDriver(driver.VolumeDriver):  # type: ignore[misc]
+    """Keeps volumes in one project of a Mirach cluster, and attaches them over NVMe/TCP.
+
+    The base class copies images and migrates volumes through such attachments.
+    """
+
+    VERSION = __version__
+
+    def __init__(self, *args: Any, **kwargs: Any) -> None:
+        super().__init__(*args, **kwargs)
+        self.configuration.append_config_values(OPTIONS)
+        self._renewal_due = 0.0
+
+    @staticmethod
+    def get_driver_options() -> list[cfg.Opt]:
+        return OPTIONS
+
+    def do_setup(self, context: RequestContext) -> None:
+        conf = self.configuration
+        self._api = Api(conf.mirach_endpoints, conf.mirach_ca_file, conf.mirach_token_file, conf.mirach_timeout)
+        self._hosts = HostOrders(self._api, conf.mirach_gateways)
+
+    def check_for_setup_error(self) -> None:
+        self._api.call("GET", route("capacity"))
+
+    # Volumes. Their name is volume.name, never the id: after a migration the two differ.
+
+    def create_volume(self, volume: objects.Volume) -> None:
+        self._create(volume, route("volumes"), {}, source="")
+
+    def create_volume_from_snapshot(self, volume: objects.Volume, snapshot: objects.Snapshot) -> None:
+        clones = route("volumes", snapshot.volume_name, "clones")
+        self._create(volume, clones, {"snapshot": snapshot.name, "flattenDeep": True}, source=snapshot.name)
+
+    def create_cloned_volume(self, volume: objects.Volume, src_vref: objects.Volume) -> None:
+        self._create(volume, route("volumes", src_vref.name, "clones"), {"flattenDeep": True}, source=src_vref.name)
+
+    def _create(self, volume: objects.Volume, path: str, how: Json, source: str) -> None:
+        body = {
+            "name": volume.name,
+            "sizeBytes": volume.size * units.Gi,
+            "labels": {"tags": {**_tags(volume), _SOURCE_TAG: source}},
+            "limits": limits_of(volume.volume_type_id, volume.size),
+            **how,
+        }
+        made = self._make(path, body, route("volumes", volume.name), ready="AVAILABLE")
+        # When a clone of a cached image seems to fail, Cinder asks for an empty volume of the same name.
+        if made["labels"]["tags"].get(_SOURCE_TAG) != source or made["sizeBytes"] != body["sizeBytes"]:
+            raise MirachError(f"there is a volume {volume.name} of another source or size; delete it in Cinder")
+
+    def _make(self, path: str, body: Json, result: str, ready: str) -> Json:
+        """Create, or find what an earlier call has begun. That is not done until it is ready: it may be given up."""
+        for _ in self._api.rounds():
+            made = None
+            with tolerating("VOLUME_EXISTS", "SNAPSHOT_EXISTS"):
+                made = self._api.call("POST", path, body)
+            with tolerating("NO_SUCH_VOLUME", "NO_SUCH_SNAPSHOT"):
+                made = made or self._api.call("GET", result)
+            if made and made["state"] == ready:
+                return made
+        raise MirachError(f"{body['name']} is not ready in time, or its name is another project's; see 'mirach status'")
+
+    def delete_volume(self, volume: objects.Volume) -> None:
+        path = route("volumes", volume.name)
+        now = str(not self.configuration.mirach_use_trash).lower()
+        try:
+            with tolerating("NO_SUCH_VOLUME", "PRECONDITION_FAILED"):
+                found = self._api.call("GET", path)
+                if found["hosts"]:
+                    self._hosts.end_all(volume)
+                # Cinder has no snapshot of it any more. By id: a rescheduled creation uses the name again.
+                self._api.call("DELETE", f"{path}?deferred=true&with-snapshots=true&now={now}", if_id=found["id"])
+        except MirachError as e:
+            if e.error in ("VOLUME_IN_USE", "SNAPSHOT_PROTECTED"):
+                LOG.warning("%s", e.text)
+                raise exception.VolumeIsBusy(volume_name=volume.name) from e
+            raise
+
+    @classmethod
+    def clean_volume_file_locks(cls, volume_id: str) -> None:
+        remove_lock(volume_id)
+
+    def extend_volume(self, volume: objects.Volume, new_size: int) -> None:
+        size_bytes = new_size * units.Gi
+        limits = limits_of(volume.volume_type_id, new_size)
+        for _ in self._api.rounds():
+            grown = self._api.call("POST", route("volumes", volume.name, "size"), {"sizeBytes": size_bytes})
+            if grown["sizeBytes"] == size_bytes:
+                if not limits.items() <= grown["limits"].items():
+                    self._set(volume, {"limits": limits})
+                return
+        raise MirachError(f"{volume.name} has not grown in time; see 'mirach status'")
+
+    def retype(
+        self, context: RequestContext, volume: objects.Volume, new_type: objects.VolumeType, diff: Json, host: Json
+    ) -> tuple[bool, None]:
+        self._set(volume, {"limits": limits_of(new_type.id, volume.size)})
+        return True, None
+
+    def accept_transfer(self, context: RequestContext, volume: objects.Volume, new_user: str, new_project: str) -> None:
+        self._set(volume, {"labels": {"tags": {**_tags(volume), "cinder/project": _printable(new_project)}}})
+
+    def update_migrated_volume(
+        self, ctxt: RequestContext, volume: objects.Volume, new_volume: objects.Volume, original_volume_status: str
+    ) -> Json:
+        try:
+            self._set(new_volume, {"labels": {"tags": _tags(volume)}})
+        except MirachError as e:
+            # The guest may be on the copy already, so the migration must end.
+            LOG.warning("%s keeps the tags of the migration: %s", new_volume.name, e.text)
+        # The copy keeps its name: one in use cannot be renamed.
+        return {"_name_id": new_volume.name_id, "provider_location": new_volume.provider_location}
+
+    def _set(self, volume: objects.Volume, settings: Json) -> None:
+        self._api.call("POST", route("volumes", volume.name, "settings"), settings)
+
+    # Snapshots
+
+    def create_snapshot(self, snapshot: objects.Snapshot) -> None:
+        snapshots = route("volumes", snapshot.volume_name, "snapshots")
+        self._make(snapshots, {"name": snapshot.name}, _snapshot_path(snapshot), ready="READY")
+
+    def delete_snapshot(self, snapshot: objects.Snapshot) -> None:
+        try:
+            with tolerating("NO_SUCH_VOLUME", "NO_SUCH_SNAPSHOT"):
+                self._api.call("DELETE", _snapshot_path(snapshot) + "?deferred=true")
+        except MirachError as e:
+            if e.error == "SNAPSHOT_PROTECTED":
+                raise exception.SnapshotIsBusy(snapshot_name=snapshot.name) from e
+            raise
+
+    def revert_to_snapshot(self, context: RequestContext, volume: objects.Volume, snapshot: objects.Snapshot) -> None:
+        """Keep the size; what is beyond the snapshot's end reads as zeroes."""
+        self._hosts.end_unattached(volume)
+        self._api.call("POST", _snapshot_path(snapshot) + "/rollback", {})
+
+    def snapshot_revert_use_temp_snapshot(self) -> bool:
+        # A rollback is one step.
+        return False
+
+    # Attachments
+
+    def validate_connector(self, connector: Json) -> None:
+        check_connector(connector)
+
+    def initialize_connection(self, volume: objects.Volume, connector: Json) -> Json:
+        # Cinder does not validate its own.
+        check_connector(connector)
+        return {"driver_volume_type": "nvmeof", "data": self._hosts.give(volume, connector)}
+
+    def terminate_connection(self, volume: objects.Volume, connector: Optional[Json], **kwargs: Any) -> bool:
+        if not connector:
+            self._hosts.end_all(volume)
+            return False
+        return self._hosts.end(volume, connector)
+
+    def create_export(self, context: RequestContext, volume: objects.Volume, connector: Json) -> None:
+        """Do nothing: the host order is the export."""
+
+    def ensure_export(self, context: RequestContext, volume: objects.Volume) -> None:
+        """Do nothing: orders last."""
+
+    def remove_export(self, context: RequestContext, volume: objects.Volume) -> None:
+        """Do nothing: Cinder also calls this while other hosts are attached."""
+
+    # What Cinder calls every minute
+
+    def _update_volume_stats(self) -> None:
+        try:
+            capacity = self._api.call("GET", route("capacity"), patience_s=_STATS_PATIENCE_S)
+        except MirachError as e:
+            LOG.warning("The back end is down: %s", e.text)
+            capacity = {}
+        for chore in (self._renew_token, self._hosts.end_doubtful) if capacity else ():
+            try:
+                chore()
+            except MirachError as e:
+                LOG.warning("To be repeated with the next statistics: %s", e.text)
+        self._stats = {
+            "volume_backend_name": self.configuration.safe_get("volume_backend_name") or "mirach",
+            "vendor_name": "Mirach",
+            "driver_version": self.VERSION,
+            "storage_protocol": "NVMe-TCP",
+            "backend_state": "up" if capacity else "down",
+            "total_capacity_gb": round(capacity.get("totalBytes", 0) / units.Gi, 2),
+            "free_capacity_gb": round(capacity.get("freeBytes", 0) / units.Gi, 2),
+            "provisioned_capacity_gb": round(capacity.get("provisionedBytes", 0) / units.Gi, 2),
+            "reserved_percentage": self.configuration.reserved_percentage,
+            "max_over_subscription_ratio": self.configuration.max_over_subscription_ratio,
+            "thin_provisioning_support": True,
+            "thick_provisioning_support": False,
+            "sparse_copy_volume": True,
+            "multiattach": True,
+            "online_extend_support": True,
+            "QoS_support": True,
+            "shared_targets": False,
+        }
+
+    def _renew_token(self) -> None:
+        if self.configuration.mirach_token_file and time.monotonic() >= self._renewal_due:
+            renewed = self._api.call("POST", route("tokens", "own"), {}, patience_s=_STATS_PATIENCE_S)
+            life_s = renewed["expiresAtMs"] / 1000 - time.time()
+            self._renewal_due = time.monotonic() + min(_DAY_S, life_s / 3)
+
+
+def _snapshot_path(snapshot: objects.Snapshot) -> str:
+    return route("volumes", snapshot.volume_name, "snapshots", snapshot.name)
+
+
+def _tags(volume: objects.Volume) -> dict[str, str]:
+    return {
+        "cinder/id": volume.id,
+        "cinder/project": _printable(volume.project_id),
+        "cinder/name": _printable(volume.display_name),
+    }
+
+
+def _printable(text: Optional[str]) -> str:
+    """Return it as a tag's value: no control characters, and at most 255 units of UTF-16."""
+    clean = re.sub(r"[\x00-\x1f\x7f-\x9f]", " ", text or "")
+    return clean.encode("utf-16-le", "replace")[: 2 * 255].decode("utf-16-le", "ignore")

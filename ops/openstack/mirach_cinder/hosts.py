@@ -1,0 +1,179 @@
+"""Cinder's attachments as host orders: one order serves all attachments of a volume on one host."""
+
+import re
+import time
+import urllib.parse
+import uuid
+from collections.abc import Sequence
+from typing import Optional, TypeVar, cast
+
+from cinder import context, coordination, exception, objects
+
+from mirach_cinder.api import Api, Json, MirachError, route, tolerating
+
+_NQN = re.compile(r"nqn\.[A-Za-z0-9._:@~-]{1,219}")
+# For how long Cinder may be recording a connector after the driver has answered.
+_RECORDING_S = 3
+_LOCK = "mirach-hosts-"
+_Method = TypeVar("_Method")
+
+
+def _in_turn(method: _Method) -> _Method:
+    return cast(_Method, coordination.synchronized(_LOCK + "{volume.id}")(method))
+
+
+def remove_lock(volume_id: str) -> None:
+    """Remove the file that the lock of a deleted volume has left."""
+    coordination.synchronized_remove(_LOCK + volume_id)
+
+
+def check_connector(connector: Json) -> None:
+    """Refuse one that names no host."""
+    if not _has_nqn(connector):
+        raise exception.InvalidConnectorException(missing="a valid nqn; install nvme-cli on that host")
+    if not isinstance(connector.get("host"), str):
+        raise exception.InvalidConnectorException(missing="host")
+
+
+class HostOrders:
+    """Gives and withdraws the orders of one back end. Thread-safe."""
+
+    def __init__(self, api: Api, shared_gateways: Sequence[str]) -> None:
+        if len(set(shared_gateways)) != len(shared_gateways) or len(shared_gateways) > 2:  # noqa: PLR2004
+            raise exception.InvalidConfigurationValue(option="mirach_gateways (one or two)", value=shared_gateways)
+        self._api = api
+        self._shared_gateways = list(shared_gateways)
+        # Orders that Cinder may never ask to end, by volume id and NQN: that of a failed attach, and one that was
+        # kept for an attachment which may have been ending too. Each stays here until it is withdrawn or given again.
+        self._doubtful: dict[tuple[str, str], objects.Volume] = {}
+
+    @_in_turn
+    def give(self, volume: objects.Volume, connector: Json) -> Json:
+        """Return what os-brick needs to connect."""
+        nqn = connector["nqn"]
+        present = _connectors_of(volume, nqn)
+        for other in present:
+            if other.get("host") != connector["host"]:
+                # Their one order would move to the newcomer's gateway.
+                raise MirachError(
+                    f"hosts {other.get('host')!r} and {connector['host']!r} have the same NQN;"
+                    " give each its own /etc/nvme/hostnqn"
+                )
+        for volume_id, other_nqn in list(self._doubtful):
+            if volume_id == volume.id and other_nqn != nqn:
+                self._settle(volume, other_nqn)
+        self._doubtful[volume.id, nqn] = volume
+        order = self._order(volume, connector, in_use=bool(present))
+        del self._doubtful[volume.id, nqn]
+        return {
+            "target_nqn": order["subsystem"],
+            "vol_uuid": order["namespace"],
+            "portals": _portals(order, connector),
+            "discard": True,
+        }
+
+    def _order(self, volume: objects.Volume, connector: Json, *, in_use: bool) -> Json:
+        def at(gateways: list[str]) -> Json:
+            # Cinder decides who attaches. To it a live migration is a second attachment, of any volume.
+            body = {"host": connector["nqn"], "mode": "SHARED", "gateways": gateways}
+            if gateways != [_own_gateway(connector)]:
+                if not connector.get("ip"):
+                    raise exception.InvalidConnectorException(missing="ip")
+                body["addresses"] = [connector["ip"]]
+            return self._api.call("POST", route("volumes", volume.name, "hosts") + "?wait=30s", body)
+
+        for standing in self._orders(volume) if in_use else []:
+            if standing["host"] == connector["nqn"]:
+                # The host is connected there, whatever has been configured since.
+                return at([path["gateway"] for path in standing["paths"]])
+        with tolerating(*(["NO_SUCH_GATEWAY"] if self._shared_gateways else [])):
+            return at([_own_gateway(connector)])
+        # The first serves, so each is first for half of the volumes.
+        return at(self._shared_gateways[:: 1 if uuid.UUID(volume.id).int % 2 else -1])
+
+    @_in_turn
+    def end(self, volume: objects.Volume, connector: Json) -> bool:
+        """Fence the host, unless another of its attachments remains; return whether one does."""
+        if not _has_nqn(connector):
+            return False
+        nqn = connector["nqn"]
+        self._doubtful[volume.id, nqn] = volume
+        for _ in range(_RECORDING_S * 10):
+            connectors = _connectors(volume)
+            # The attachment that ends is still listed. One that Cinder made for a copy of its own never was.
+            if connector in connectors:
+                connectors.remove(connector)
+            if any(other and other.get("nqn") == nqn for other in connectors):
+                return True
+            # One without a connector may just have got this order. Or it reserves the volume for an evacuation,
+            # which needs the fence.
+            if all(connectors):
+                break
+            time.sleep(0.1)
+        self._withdraw(volume, nqn)
+        return False
+
+    @_in_turn
+    def end_all(self, volume: objects.Volume) -> None:
+        """Fence every host."""
+        with tolerating("NO_SUCH_VOLUME"):
+            for order in self._orders(volume):
+                self._withdraw(volume, order["host"])
+
+    @_in_turn
+    def end_unattached(self, volume: objects.Volume) -> None:
+        """Fence the hosts that have no attachment, such as one whose attach was cut off."""
+        for order in self._orders(volume):
+            self._settle(volume, order["host"])
+
+    def end_doubtful(self) -> None:
+        """Withdraw those doubtful orders that have no attachment by now."""
+        for (_, nqn), volume in list(self._doubtful.items()):
+            self._end_if_doubtful(volume, nqn)
+
+    @_in_turn
+    def _end_if_doubtful(self, volume: objects.Volume, nqn: str) -> None:
+        if (volume.id, nqn) in self._doubtful:
+            self._settle(volume, nqn)
+
+    def _settle(self, volume: objects.Volume, nqn: str) -> None:
+        if not _connectors_of(volume, nqn):
+            self._withdraw(volume, nqn)
+
+    def _withdraw(self, volume: objects.Volume, nqn: str) -> None:
+        with tolerating("NO_SUCH_VOLUME"):
+            self._api.call("DELETE", route("volumes", volume.name, "hosts", nqn))
+        self._doubtful.pop((volume.id, nqn), None)
+
+    def _orders(self, volume: objects.Volume) -> list[Json]:
+        return list(self._api.call("GET", route("volumes", volume.name))["hosts"])
+
+
+def _has_nqn(connector: Json) -> bool:
+    return isinstance(connector.get("nqn"), str) and bool(_NQN.fullmatch(connector["nqn"]))
+
+
+def _own_gateway(connector: Json) -> str:
+    return str(connector["host"]).lower()
+
+
+def _connectors(volume: objects.Volume) -> list[Optional[Json]]:
+    # The volume's own list is as old as the request.
+    attachments = objects.VolumeAttachmentList.get_all_by_volume_id(context.get_admin_context(), volume.id)
+    return [attachment.connector for attachment in attachments]
+
+
+def _connectors_of(volume: objects.Volume, nqn: str) -> list[Json]:
+    return [connector for connector in _connectors(volume) if connector and connector.get("nqn") == nqn]
+
+
+def _portals(order: Json, connector: Json) -> list[tuple[Optional[str], Optional[int], str]]:
+    """Return one for each gateway, the holder's first: without multipath, os-brick takes the first that answers."""
+    portals = []
+    for path in sorted(order["paths"], key=lambda path: not path["holds"]):
+        scheme = "nvme" if path["gateway"] == _own_gateway(connector) else "nvme+plain"
+        uris = [uri for uri in map(urllib.parse.urlsplit, path["nvmeUris"]) if uri.scheme == scheme]
+        if not uris:
+            raise MirachError(f"gateway {path['gateway']} needs an address {scheme}://IP:PORT under 'listen'")
+        portals.append((uris[0].hostname, uris[0].port, "tcp"))
+    return portals

@@ -1,0 +1,129 @@
+import types
+
+import pytest
+from cinder import exception
+
+from nvme import Disk, connector
+
+ONE, TWO = connector("compute-1"), connector("compute-2")
+
+
+def test_two_hosts_share_a_volume_and_are_fenced_one_by_one(cloud):
+    volume = cloud.volume()
+    first, second = cloud.attach(volume, ONE), cloud.attach(volume, TWO)
+    assert first["vol_uuid"] == second["vol_uuid"]
+    with Disk(first, ONE["nqn"]) as source, Disk(second, TWO["nqn"]) as target:
+        source.write(0, "before")
+        cloud.detach(volume, first)
+        with pytest.raises(ConnectionError):
+            source.write(0, "after")
+        assert target.read(0) == "before"
+
+
+def test_a_host_without_a_gateway_gets_the_configured_pair(cloud):
+    host = connector("Small.example.org")
+    data = cloud.attach(cloud.volume("far"), host)
+    assert len(set(data["portals"])) == 2
+    with Disk(data, host["nqn"]) as disk:
+        assert disk.read(0) == "far"
+
+
+def test_a_second_attachment_stays_at_the_gateways_of_the_first(cloud, monkeypatch):
+    volume, host = cloud.volume(), connector("small")
+    first = cloud.attach(volume, host)
+    monkeypatch.setattr(cloud.driver._hosts, "_shared_gateways", ["compute-1"])
+    assert cloud.attach(volume, host)["portals"] == first["portals"]
+
+
+def test_a_host_keeps_the_volume_until_its_last_attachment_ends(cloud, ordered):
+    volume = cloud.volume()
+    first, second = cloud.attach(volume, ONE), cloud.attach(volume, ONE)
+    with Disk(first, ONE["nqn"]) as disk:
+        cloud.detach(volume, first)
+        cloud.driver.get_volume_stats(refresh=True)
+        disk.write(0, "still served")
+    cloud.detach(volume, second)
+    assert not ordered(volume)
+
+
+def test_the_end_of_an_unlisted_connection_leaves_the_hosts_attachment(cloud, driver, ordered):
+    volume = cloud.volume()
+    cloud.attach(volume, {**ONE, "mountpoint": "/dev/vdb"})
+    driver.initialize_connection(volume, ONE)
+    driver.terminate_connection(volume, ONE, force=True)
+    assert ordered(volume) == {ONE["nqn"]}
+
+
+def test_statistics_do_not_end_an_unlisted_connection(cloud, driver, ordered):
+    volume = cloud.volume()
+    driver.initialize_connection(volume, ONE)
+    driver.get_volume_stats(refresh=True)
+    assert ordered(volume) == {ONE["nqn"]}
+
+
+@pytest.mark.parametrize("next_call", ["statistics", "attach"])
+def test_two_attachments_that_end_at_once_leave_no_order(cloud, ordered, next_call):
+    volume = cloud.volume()
+    ids = [cloud.attach(volume, ONE)["attachment_id"] for _ in range(2)]
+    for each in ids:
+        cloud.manager.attachment_delete(cloud.context, each, volume)
+    for each in ids:
+        volume.finish_detach(each)
+    if next_call == "attach":
+        cloud.attach(volume, TWO)
+    else:
+        cloud.driver.get_volume_stats(refresh=True)
+    assert ONE["nqn"] not in ordered(volume)
+
+
+def test_an_attachment_that_cinder_is_still_recording_keeps_the_order(cloud, driver, ordered, monkeypatch):
+    volume = cloud.volume()
+    first, second = cloud.attach(volume, ONE), cloud.reserve(volume)
+    driver.initialize_connection(volume, ONE)
+
+    def record(_pause_s):
+        second.connector = ONE
+        second.save()
+
+    monkeypatch.setattr("mirach_cinder.hosts.time", types.SimpleNamespace(sleep=record))
+    cloud.detach(volume, first)
+    assert ordered(volume) == {ONE["nqn"]}
+
+
+def test_an_evacuation_fences_a_host_whose_gateway_is_dead(cloud, cluster, ordered):
+    volume = cloud.volume("kept")
+    old = cloud.attach(volume, TWO)
+    cluster.kill("compute-2")
+    cloud.reserve(volume)
+    cloud.detach(volume, old)
+    assert not ordered(volume)
+    cluster.start("compute-2")
+    assert cloud.read(volume) == "kept"
+    assert cloud.attach(volume, TWO)["target_nqn"] != old["target_nqn"]
+
+
+def test_without_a_connector_all_hosts_are_fenced_as_by_a_deletion(cloud, driver, ordered, shown):
+    volume = cloud.volume()
+    cloud.attach(volume, ONE)
+    cloud.attach(volume, TWO)
+    driver.terminate_connection(volume, None, force=True)
+    assert not ordered(volume)
+    cloud.attach(volume, ONE)
+    driver.delete_volume(volume)
+    assert shown(volume) is None
+
+
+def test_two_hosts_with_one_nqn_are_refused(cloud):
+    volume = cloud.volume()
+    cloud.attach(volume, ONE)
+    with pytest.raises(exception.VolumeBackendAPIException, match="same NQN"):
+        cloud.attach(volume, {**TWO, "nqn": ONE["nqn"]})
+
+
+@pytest.mark.parametrize("wrong", [{"nqn": None}, {"nqn": "nqn.a/../.."}, {"host": 7}, {"host": "small", "ip": None}])
+def test_a_wrong_connector_is_refused_and_can_be_ended(cloud, driver, ordered, wrong):
+    volume = cloud.volume()
+    with pytest.raises(exception.InvalidConnectorException):
+        driver.initialize_connection(volume, {**ONE, **wrong})
+    assert driver.terminate_connection(volume, {**ONE, **wrong}) is False
+    assert not ordered(volume)
