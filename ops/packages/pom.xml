@@ -21,7 +21,7 @@
         <!-- Each execution makes the package that it is named for. -->
         <configuration>
           <controlDir>${work}/control/${mojo.executionId}</controlDir>
-          <deb>${to}/${mojo.executionId}_${suffix}.deb</deb>
+          <deb>${to}/${mojo.executionId}_${deb.version}_${arch}.deb</deb>
           <dataSet>
             <data>
               <type>archive</type>
@@ -61,6 +61,16 @@
             <goals>
               <goal>jdeb</goal>
             </goals>
+          </execution>
+          <execution>
+            <id>mirach-cinder</id>
+            <phase>package</phase>
+            <goals>
+              <goal>jdeb</goal>
+            </goals>
+            <configuration>
+              <deb>${to}/mirach-cinder_${deb.version}_all.deb</deb>
+            </configuration>
           </execution>
         </executions>
       </plugin>

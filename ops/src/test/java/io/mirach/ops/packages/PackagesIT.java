@@ -56,7 +56,11 @@ class PackagesIT {
         }
         assertThat(PACKAGES)
                 .containsOnlyKeys(
-                        "mirach-client", "mirach-common", "mirach-gateway", "mirach-node");
+                        "mirach-cinder",
+                        "mirach-client",
+                        "mirach-common",
+                        "mirach-gateway",
+                        "mirach-node");
     }
 
     @Test
@@ -116,6 +120,13 @@ class PackagesIT {
         assertThat(opt().resolve("bin/mirach-disks")).isExecutable();
         assertThat(opt().resolve("lib/io-flusher.so").toFile().exists())
                 .isEqualTo(Files.exists(HOME.resolve("lib/io-flusher.so")));
+    }
+
+    @Test
+    void theCinderDriverIsWherePythonLooksAndItsRuleWhereUdevDoes() {
+        Path lib = PACKAGES.get("mirach-cinder").resolve("usr/lib");
+        assertThat(lib.resolve("python3/dist-packages/mirach_cinder/driver.py")).isNotEmptyFile();
+        assertThat(lib.resolve("udev/rules.d/60-mirach-nvme.rules")).isNotEmptyFile();
     }
 
     @Test
