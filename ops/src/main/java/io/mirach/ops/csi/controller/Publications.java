@@ -136,13 +136,18 @@ record Publications(Cluster cluster, Turns turns, Patience patience) {
 
     /** Also a host whose order is gone: its fence may not stand yet. */
     private static Stream<String> hosts(AdminClient client, String volume, String node) {
-        if (!node.isEmpty()) {
-            return NodeId.parse(node).map(id -> id.host().nqn()).stream();
-        }
         VolumeView view = client.volume(volume);
+        if (!node.isEmpty()) {
+            return NodeId.parse(node).stream().flatMap(id -> hostsOf(id, view)).distinct();
+        }
         return Stream.concat(
                         view.hosts().stream().map(HostOrderView::host),
                         view.attachments().stream().flatMap(each -> each.nqn().stream()))
                 .distinct();
+    }
+
+    /** Kubernetes names a node that was installed anew by its new id, also for its old volumes. */
+    private static Stream<String> hostsOf(NodeId node, VolumeView volume) {
+        return Stream.concat(Stream.of(node.host().nqn()), volume.hosts().stream().filter(order -> node.hadGateway(order.paths().get(0).gateway())).map(HostOrderView::host));
     }
 }

@@ -1,5 +1,6 @@
 package io.mirach.ops.csi.node;
 
+import java.util.Arrays;
 import io.grpc.Status;
 import io.mirach.ops.csi.rpc.Access;
 import io.mirach.ops.csi.rpc.Rpc;
@@ -23,7 +24,9 @@ record Disk(String name) {
     private static final Logger LOG = LoggerFactory.getLogger(Disk.class);
     private static final Path SYS = Path.of("/sys/block");
     private static final int SECTOR_BYTES = 512;
-    private static final int SIGNATURE_BYTES = 1 << 20;
+    // blkid looks up to 4 MiB from the start, and 1.5 MiB from the end.
+    private static final int SIGNATURE_BYTES = 5 << 20;
+    private static final int SUPERBLOCKS_BYTES = 4096;
     private static final int BLKID_FOUND_NOTHING = 2;
 
     Path file() {
@@ -117,11 +120,11 @@ record Disk(String name) {
 
     private String fileSystem(Access access) throws IOException, InterruptedException {
         Program blkid = probe();
-        if (blkid.exitCode() == BLKID_FOUND_NOTHING && blkid.output().isEmpty()) {
+        if (blkid.exitCode() == BLKID_FOUND_NOTHING && blkid.output().isEmpty() && beginsBlank()) {
             return format(access);
         }
         List<String> found =
-                blkid.succeeded().lines().filter(line -> line.matches("(PT)?TYPE=.*")).toList();
+                (blkid.exitCode() == BLKID_FOUND_NOTHING ? "" : blkid.succeeded()).lines().filter(line -> line.matches("(PT)?TYPE=.*")).toList();
         return Stream.of(Access.EXT4, Access.XFS)
                 .filter(type -> found.contains("TYPE=" + type))
                 .filter(type -> access.fileSystem().isEmpty() || access.fileSystem().equals(type))
@@ -131,7 +134,7 @@ record Disk(String name) {
                                 Rpc.failure(
                                         Status.FAILED_PRECONDITION,
                                         "the volume holds "
-                                                + found
+                                                + (found.isEmpty() ? "unknown data" : found)
                                                 + ", not the file system that is asked for; it is left as it is"));
     }
 
@@ -139,11 +142,20 @@ record Disk(String name) {
     private Program probe() throws IOException, InterruptedException {
         // While the device is open, blkid gets from the page cache what was read here.
         try (RandomAccessFile device = new RandomAccessFile(file().toFile(), "r")) {
-            byte[] bytes = new byte[SIGNATURE_BYTES];
+            byte[] bytes = new byte[(int) Math.min(SIGNATURE_BYTES, sizeBytes())];
             device.readFully(bytes);
             device.seek(sizeBytes() - bytes.length);
             device.readFully(bytes);
             return Program.attempt("blkid", "--probe", "--output", "export", file().toString());
+        }
+    }
+
+    /** A second witness, which no read error can fool: ext4 and XFS have their superblocks here. */
+    private boolean beginsBlank() throws IOException {
+        try (RandomAccessFile device = new RandomAccessFile(file().toFile(), "r")) {
+            byte[] bytes = new byte[SUPERBLOCKS_BYTES];
+            device.readFully(bytes);
+            return Arrays.equals(bytes, new byte[SUPERBLOCKS_BYTES]);
         }
     }
 

@@ -58,6 +58,12 @@ public record NodeId(String name, String keySha256) {
         return "csi-" + name + "-" + keySha256.substring(0, GATEWAY_DIGITS);
     }
 
+    /** Whether that is the gateway of a node of this name, with whatever key. */
+    public boolean hadGateway(String gateway) {
+        // A name that was cut may be several nodes'.
+        return name.length() < NAME_CHARS && gateway.matches(Pattern.quote("csi-" + name + "-") + "[0-9a-f]{16}");
+    }
+
     /** Not that of /etc/nvme: cloned machines share it. */
     public HostIdentity host() {
         UUID id = UUID.nameUUIDFromBytes(toString().getBytes(StandardCharsets.UTF_8));
