@@ -248,6 +248,10 @@ class CsiGuestIT {
         node.refuses(claim.unstage(), FAILED_PRECONDITION, "/k/ro");
         twice(claim.unpublish("/k/ro"), claim.unstage());
         node.refuses(claim.stage().setVolumeCapability(EXT4), FAILED_PRECONDITION, "TYPE=swap");
+        twice(claim.unstage(), claim.stage(), claim.publish("/k/a"));
+        guest.run("echo -n unknown to blkid | dd of=/k/a bs=4096 conv=sync,fsync");
+        twice(claim.unpublish("/k/a"), claim.unstage());
+        node.refuses(claim.stage().setVolumeCapability(EXT4), FAILED_PRECONDITION, "unknown data");
     }
 
     @Test

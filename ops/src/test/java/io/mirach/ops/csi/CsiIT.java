@@ -313,6 +313,18 @@ class CsiIT {
     }
 
     @Test
+    void aNodeThatWasInstalledAnewGivesUpWhatItHadUnderItsFormerKey() {
+        String volume = volume("reinstalled");
+        csi.publish(volume, a, EXT4);
+
+        csi.call(withdrawal(volume, new NodeId("other", b.keySha256())));
+        assertThat(hosts(volume)).hasSize(1);
+        csi.call(withdrawal(volume, new NodeId(a.name(), b.keySha256())));
+
+        assertThat(hosts(volume)).isEmpty();
+    }
+
+    @Test
     void aSilentNodeIsFencedAndNoCallThatWasCutOffEndsLate() {
         String held = volume("held");
         String cut = volume("cut");

@@ -148,6 +148,10 @@ record Publications(Cluster cluster, Turns turns, Patience patience) {
 
     /** Kubernetes names a node that was installed anew by its new id, also for its old volumes. */
     private static Stream<String> hostsOf(NodeId node, VolumeView volume) {
-        return Stream.concat(Stream.of(node.host().nqn()), volume.hosts().stream().filter(order -> node.hadGateway(order.paths().get(0).gateway())).map(HostOrderView::host));
+        return Stream.concat(
+                Stream.of(node.host().nqn()),
+                volume.hosts().stream()
+                        .filter(order -> node.hadGateway(order.paths().get(0).gateway()))
+                        .map(HostOrderView::host));
     }
 }

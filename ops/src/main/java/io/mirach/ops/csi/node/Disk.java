@@ -1,6 +1,5 @@
 package io.mirach.ops.csi.node;
 
-import java.util.Arrays;
 import io.grpc.Status;
 import io.mirach.ops.csi.rpc.Access;
 import io.mirach.ops.csi.rpc.Rpc;
@@ -9,6 +8,7 @@ import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -124,7 +124,10 @@ record Disk(String name) {
             return format(access);
         }
         List<String> found =
-                (blkid.exitCode() == BLKID_FOUND_NOTHING ? "" : blkid.succeeded()).lines().filter(line -> line.matches("(PT)?TYPE=.*")).toList();
+                (blkid.exitCode() == BLKID_FOUND_NOTHING ? "" : blkid.succeeded())
+                        .lines()
+                        .filter(line -> line.matches("(PT)?TYPE=.*"))
+                        .toList();
         return Stream.of(Access.EXT4, Access.XFS)
                 .filter(type -> found.contains("TYPE=" + type))
                 .filter(type -> access.fileSystem().isEmpty() || access.fileSystem().equals(type))

@@ -61,7 +61,8 @@ public record NodeId(String name, String keySha256) {
     /** Whether that is the gateway of a node of this name, with whatever key. */
     public boolean hadGateway(String gateway) {
         // A name that was cut may be several nodes'.
-        return name.length() < NAME_CHARS && gateway.matches(Pattern.quote("csi-" + name + "-") + "[0-9a-f]{16}");
+        return name.length() < NAME_CHARS
+                && gateway.matches(Pattern.quote("csi-" + name + "-") + "[0-9a-f]{16}");
     }
 
     /** Not that of /etc/nvme: cloned machines share it. */
