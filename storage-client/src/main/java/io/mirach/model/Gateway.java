@@ -23,6 +23,7 @@ public record Gateway(
         Objects.requireNonNull(host, "host");
         nbdUris = List.copyOf(nbdUris);
         nvmeUris = List.copyOf(nvmeUris);
+        nvmeUris.forEach(NvmeAddress::parse);
     }
 
     /** One that serves NBD alone. */

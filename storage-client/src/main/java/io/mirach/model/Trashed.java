@@ -1,6 +1,8 @@
 package io.mirach.model;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
 import java.util.Objects;
 
 /**
@@ -14,7 +16,8 @@ import java.util.Objects;
 public record Trashed(
         long atMs,
         long untilMs,
-        @JsonInclude(JsonInclude.Include.NON_DEFAULT) Boolean keepsSnapshots) {
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) @JsonSetter(nulls = Nulls.AS_EMPTY)
+                Boolean keepsSnapshots) {
     public Trashed {
         keepsSnapshots = Objects.requireNonNullElse(keepsSnapshots, false);
     }

@@ -4,6 +4,7 @@ import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.Epoch;
+import io.mirach.model.HostOrder;
 import io.mirach.model.VolumeId;
 import java.util.List;
 import java.util.Optional;
@@ -33,6 +34,10 @@ public sealed interface HostCommand extends MetaCommand {
             boolean force,
             List<Epoch> expired)
             implements HostCommand {
+        public Order {
+            HostOrder.checkHost(host);
+        }
+
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return HostChanges.order(state, image, this);

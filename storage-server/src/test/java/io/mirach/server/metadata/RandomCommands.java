@@ -45,7 +45,19 @@ final class RandomCommands {
         Long.MIN_VALUE
     };
     private static final String[] TEXTS = {
-        "vm1", "vm2", "node-1", "node-2", "gw1", "s1", "", "/", "\u0000", "a b", "x".repeat(300)
+        "vm1",
+        "vm2",
+        "node-1",
+        "node-2",
+        "gw1",
+        "s1",
+        "",
+        "/",
+        "\u0000",
+        "a b",
+        "x".repeat(300),
+        "nqn.h1",
+        "nvme://127.0.0.1:4420"
     };
 
     private final Random random;

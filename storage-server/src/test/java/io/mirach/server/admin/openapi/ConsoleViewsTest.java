@@ -4,6 +4,8 @@ import static java.util.Map.entry;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.mirach.model.trust.Permission;
+import io.mirach.protocol.Json;
 import io.mirach.server.admin.ApiDescription;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -79,7 +81,7 @@ class ConsoleViewsTest {
     }
 
     private static JsonNode permissions() {
-        return Schemas.object().arrayNode().addAll(DOCUMENT.findValues("x-permission"));
+        return Json.mapper().valueToTree(Stream.of(Permission.values()).map(Enum::name).toList());
     }
 
     private static JsonNode schemaNamed(String name) {
