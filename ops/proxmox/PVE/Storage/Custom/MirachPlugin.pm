@@ -87,7 +87,7 @@ sub path ($class, $scfg, $volname, $storeid, $snapname = undef) {
 # ---- the API and the program ----
 
 my sub endpoints ($scfg) {
-    return map { /\A([\w.:\[\]-]+)\z/ or die "not an endpoint: '$_'\n" } split /\s*,\s*/, $scfg->{'mirach-endpoints'};
+    return map { /\A([\w.:\[\]-]+)\z/ ? "$1" : die "not an endpoint: '$_'\n" } split /\s*,\s*/, $scfg->{'mirach-endpoints'};
 }
 
 my sub first_line ($file) {
