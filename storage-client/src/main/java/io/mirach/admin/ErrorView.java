@@ -49,9 +49,15 @@ public record ErrorView(String code, String detail, String remedy) {
                     NO_SUCH_GATEWAY,
                     NO_SUCH_ACCESS,
                     NO_SUCH_DISK,
+                    NO_SUCH_BACKUP,
+                    NO_SUCH_KEY,
                     NOT_ATTACHED ->
                     404;
             case VOLUME_EXISTS,
+                    NO_BACKUP_WORKER,
+                    STORE_FAILED,
+                    KEY_UNAVAILABLE,
+                    BACKUP_DAMAGED,
                     SNAPSHOT_EXISTS,
                     SNAPSHOT_ABORTED,
                     TOO_MANY_SNAPSHOTS,

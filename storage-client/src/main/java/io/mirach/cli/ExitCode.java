@@ -49,9 +49,12 @@ public enum ExitCode {
                     NO_SUCH_GATEWAY,
                     NO_SUCH_ACCESS,
                     NO_SUCH_DISK,
+                    NO_SUCH_BACKUP,
+                    NO_SUCH_KEY,
                     NO_SUCH_PLACEMENT_GROUP ->
                     NOT_FOUND;
             case VOLUME_EXISTS,
+                    NO_BACKUP_WORKER,
                     VOLUME_IN_USE,
                     VOLUME_NOT_READY,
                     SNAPSHOT_EXISTS,
@@ -86,6 +89,9 @@ public enum ExitCode {
                     STALE_SEQUENCE,
                     CHECKSUM_MISMATCH,
                     DAMAGED_BLOCK,
+                    STORE_FAILED,
+                    KEY_UNAVAILABLE,
+                    BACKUP_DAMAGED,
                     UNSUPPORTED_VERSION,
                     MALFORMED,
                     FRAME_TOO_LARGE,

@@ -32,6 +32,9 @@ public record ClusterLevel(int inForce, int required) {
     /** From this level on the API and the roles have what the drivers of platforms need. */
     public static final int PLATFORMS = 4;
 
+    /** From this level on a cluster can have backup stores, chains and standbys. */
+    public static final int BACKUPS = 4;
+
     /** As programs tell it in their messages. Those of level 0 tell nothing. */
     public static final OptionalInt TOLD = OptionalInt.of(NEWEST);
 

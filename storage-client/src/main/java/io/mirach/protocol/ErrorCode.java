@@ -88,7 +88,19 @@ public enum ErrorCode {
     /** Whoever asks may not do that. */
     FORBIDDEN(88, Handling.FAIL),
     /** It is not known who asks. */
-    UNAUTHENTICATED(89, Handling.FAIL);
+    UNAUTHENTICATED(89, Handling.FAIL),
+
+    /** There is no such backup, chain, backup store, restore, standby or erasure. */
+    NO_SUCH_BACKUP(100, Handling.FAIL),
+    /** The wrapping key is absent, or is another one. */
+    NO_SUCH_KEY(101, Handling.FAIL),
+    /** An object of a backup is missing, or is not what was written. */
+    BACKUP_DAMAGED(102, Handling.FAIL),
+    /** The backup store is out of reach, refuses, is full, or is not the one that was added. */
+    STORE_FAILED(103, Handling.FAIL),
+    /** The holder of a wrapping key is out of reach, or refuses. */
+    KEY_UNAVAILABLE(104, Handling.FAIL),
+    NO_BACKUP_WORKER(105, Handling.FAIL);
 
     /** What the one who asked does next. */
     public enum Handling {

@@ -32,7 +32,9 @@ class WireNumbersTest {
                                 + " NO_SUCH_DISK=69 INVALID_ARGUMENT=80"
                                 + " UNSUPPORTED_VERSION=81 MALFORMED=82 FRAME_TOO_LARGE=83"
                                 + " INTERNAL=84 CONFLICT=85 INVALID_CONFIG=86"
-                                + " PRECONDITION_FAILED=87 FORBIDDEN=88 UNAUTHENTICATED=89");
+                                + " PRECONDITION_FAILED=87 FORBIDDEN=88 UNAUTHENTICATED=89"
+                                + " NO_SUCH_BACKUP=100 NO_SUCH_KEY=101 BACKUP_DAMAGED=102"
+                                + " STORE_FAILED=103 KEY_UNAVAILABLE=104 NO_BACKUP_WORKER=105");
     }
 
     @Test

@@ -1,0 +1,186 @@
+package io.mirach.admin.backup;
+
+import static io.mirach.admin.backup.BackupPaths.of;
+
+import io.mirach.admin.AdminCall;
+import io.mirach.admin.AdminCalls;
+import io.mirach.admin.AdminClient;
+import io.mirach.model.backup.BackupId;
+import io.mirach.model.backup.BackupStore;
+import java.util.List;
+import java.util.UUID;
+
+/** Speaks the API's part about backups. It blocks and fails as its {@link AdminClient} does. */
+public final class BackupClient {
+    private final AdminCalls calls;
+
+    public BackupClient(AdminClient client) {
+        this.calls = client.calls();
+    }
+
+    public List<BackupStore> stores() {
+        return calls.all(BackupPaths.STORES, BackupStore.class);
+    }
+
+    public BackupStore addStore(AddStoreRequest request) {
+        return calls.one(AdminCall.repeatablePost(BackupPaths.STORES, request), BackupStore.class);
+    }
+
+    /** Forgets it and its chains, and deletes nothing there. */
+    public void removeStore(String store) {
+        calls.call(AdminCall.delete(of(BackupPaths.STORE, store)));
+    }
+
+    public List<StoredChainView> storedChains(String store) {
+        return calls.all(of(BackupPaths.STORED_CHAINS, store), StoredChainView.class);
+    }
+
+    public List<BackupView> storedBackups(String store, UUID chain) {
+        return calls.all(of(BackupPaths.STORED_BACKUPS, store, chain), BackupView.class);
+    }
+
+    public List<ChainView> schedule(BackupScheduleRequest request) {
+        return List.of(
+                calls.one(AdminCall.post(BackupPaths.SCHEDULES, request), ChainView[].class));
+    }
+
+    /** Ends a chain; its backups stay. */
+    public void unschedule(UUID chain) {
+        calls.call(AdminCall.delete(of(BackupPaths.CHAIN_SCHEDULE, chain)));
+    }
+
+    public List<ChainView> chains() {
+        return calls.all(BackupPaths.CHAINS, ChainView.class);
+    }
+
+    public ChainView chain(UUID chain) {
+        return calls.one(AdminCall.get(of(BackupPaths.CHAIN, chain)), ChainView.class);
+    }
+
+    /** Of one that has ended. */
+    public void removeChain(UUID chain) {
+        calls.call(AdminCall.delete(of(BackupPaths.CHAIN, chain)));
+    }
+
+    /** The oldest first. */
+    public List<BackupView> backups(UUID chain) {
+        return calls.all(of(BackupPaths.BACKUPS, chain), BackupView.class);
+    }
+
+    /** Orders one of the chain's schedule. It gets a number above the answer's last one. */
+    public ChainView backUp(UUID chain) {
+        return calls.one(AdminCall.post(of(BackupPaths.BACKUPS, chain)), ChainView.class);
+    }
+
+    public void remove(BackupId backup) {
+        calls.call(AdminCall.delete(of(BackupPaths.BACKUP, backup.chain(), backup.number())));
+    }
+
+    /** It is done when the backup has another time of verification. */
+    public ChainView verify(BackupId backup) {
+        return calls.one(
+                AdminCall.post(of(BackupPaths.VERIFY, backup.chain(), backup.number())),
+                ChainView.class);
+    }
+
+    /** It is done when the chain has no upkeep. */
+    public ChainView sweep(UUID chain) {
+        return calls.one(AdminCall.post(of(BackupPaths.SWEEP, chain)), ChainView.class);
+    }
+
+    public BackupSummaryView summary() {
+        return calls.one(AdminCall.get(BackupPaths.SUMMARY), BackupSummaryView.class);
+    }
+
+    public List<UnprotectedView> unprotected() {
+        return calls.all(BackupPaths.UNPROTECTED, UnprotectedView.class);
+    }
+
+    public RestoreView restore(BackupRestoreRequest request) {
+        return calls.one(AdminCall.post(BackupPaths.RESTORES, request), RestoreView.class);
+    }
+
+    public RestoreView restore(long id) {
+        return calls.one(AdminCall.get(of(BackupPaths.RESTORE, id)), RestoreView.class);
+    }
+
+    public List<RestoreView> restores() {
+        return calls.all(BackupPaths.RESTORES, RestoreView.class);
+    }
+
+    /** Deletes its volume, unless it is done. */
+    public void cancelRestore(long id) {
+        calls.call(AdminCall.delete(of(BackupPaths.RESTORE, id)));
+    }
+
+    public StandbyView createStandby(StandbyRequest request) {
+        return calls.one(AdminCall.post(BackupPaths.STANDBYS, request), StandbyView.class);
+    }
+
+    public List<StandbyView> standbys() {
+        return calls.all(BackupPaths.STANDBYS, StandbyView.class);
+    }
+
+    public PromotionView promote(long standby, PromoteRequest request) {
+        return calls.one(
+                AdminCall.post(of(BackupPaths.PROMOTE, standby), request), PromotionView.class);
+    }
+
+    /**
+     * Its volumes become ordinary ones without backups. Those that hold nothing whole are deleted.
+     */
+    public void stopStandby(long standby) {
+        calls.call(AdminCall.delete(of(BackupPaths.STANDBY, standby)));
+    }
+
+    /** With the other volumes of its schedules. It is done when no chain is backing up. */
+    public List<ChainView> demote(String volume) {
+        return List.of(
+                calls.one(AdminCall.post(of(BackupPaths.DEMOTION, volume)), ChainView[].class));
+    }
+
+    public void undoDemotion(String volume) {
+        calls.call(AdminCall.delete(of(BackupPaths.DEMOTION, volume)));
+    }
+
+    public List<KeyView> keys() {
+        return calls.all(BackupPaths.KEYS, KeyView.class);
+    }
+
+    public KeyView addKey(AddKeyRequest request) {
+        return calls.one(AdminCall.repeatablePost(BackupPaths.KEYS, request), KeyView.class);
+    }
+
+    public KeyView checkKey(String key, KeyCheckRequest request) {
+        return calls.one(
+                AdminCall.repeatablePost(of(BackupPaths.KEY_CHECK, key), request), KeyView.class);
+    }
+
+    /**
+     * The key has a new version. Once that is checked, the keys of its chains are wrapped again.
+     */
+    public KeyView rotateKey(String key) {
+        return calls.one(AdminCall.post(of(BackupPaths.KEY_ROTATE, key)), KeyView.class);
+    }
+
+    public List<ErasureView> erasures() {
+        return calls.all(BackupPaths.ERASURES, ErasureView.class);
+    }
+
+    public ErasureView orderErasure(ErasureRequest request) {
+        return calls.one(
+                AdminCall.repeatablePost(BackupPaths.ERASURES, request), ErasureView.class);
+    }
+
+    public ErasureCertificateView certify(long erasure, DestroyedKeysRequest request) {
+        return calls.one(
+                AdminCall.repeatablePost(of(BackupPaths.ERASURE_CERTIFICATE, erasure), request),
+                ErasureCertificateView.class);
+    }
+
+    public ErasureCertificateView certificate(long erasure) {
+        return calls.one(
+                AdminCall.get(of(BackupPaths.ERASURE_CERTIFICATE, erasure)),
+                ErasureCertificateView.class);
+    }
+}

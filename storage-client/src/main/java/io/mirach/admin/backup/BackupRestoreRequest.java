@@ -1,0 +1,31 @@
+package io.mirach.admin.backup;
+
+import io.mirach.model.VolumeName;
+import java.util.Optional;
+
+/**
+ * Makes a new volume of a backup: the newest, unless another is asked for.
+ *
+ * @param source a chain's id, or the name that its volume had
+ * @param atMs the newest backup that was taken until then
+ * @param name of the new volume; else as in the backup
+ * @param project of the new volume; else as in the backup
+ */
+public record BackupRestoreRequest(
+        String store,
+        String source,
+        Optional<Long> atMs,
+        Optional<Long> number,
+        Optional<String> name,
+        Optional<String> project) {
+    public BackupRestoreRequest {
+        VolumeName.check(store);
+        VolumeName.check(source);
+        name.ifPresent(VolumeName::check);
+        project.ifPresent(VolumeName::check);
+        if (atMs.isPresent() && number.isPresent()) {
+            throw new IllegalArgumentException(
+                    "name a backup by its time or by its number, not by both");
+        }
+    }
+}

@@ -1,0 +1,28 @@
+package io.mirach.admin.backup;
+
+import io.mirach.model.VolumeName;
+import java.util.Objects;
+import java.util.Optional;
+
+/**
+ * Has volumes follow another cluster's chain, and those that are backed up together with it.
+ *
+ * @param source a chain's id, or the name of its volume
+ * @param prefix goes before the names of new volumes
+ * @param project of new volumes; else as in the backups
+ * @param failBack use the volumes that are here already. Their content is kept as snapshots
+ */
+public record StandbyRequest(
+        String store,
+        String source,
+        Optional<String> prefix,
+        Optional<String> project,
+        Boolean failBack) {
+    public StandbyRequest {
+        VolumeName.check(store);
+        VolumeName.check(source);
+        prefix.ifPresent(VolumeName::check);
+        project.ifPresent(VolumeName::check);
+        failBack = Objects.requireNonNullElse(failBack, false);
+    }
+}

@@ -1,0 +1,22 @@
+package io.mirach.model.backup;
+
+import io.mirach.model.VolumeName;
+import java.util.Objects;
+import java.util.UUID;
+
+/**
+ * A bucket or directory for backups. Only workers reach it, with credentials of their own.
+ *
+ * @param address {@code s3://HOST[:PORT]/BUCKET[/PREFIX]}, the same with {@code s3+http://}, or an
+ *     absolute path
+ * @param id as in its {@code store.json}
+ * @param writable whether a worker could write to it when it was added
+ * @param locks whether it refused to delete a locked object then
+ */
+public record BackupStore(String name, String address, UUID id, boolean writable, boolean locks) {
+    public BackupStore {
+        VolumeName.check(name);
+        Objects.requireNonNull(address, "address");
+        Objects.requireNonNull(id, "id");
+    }
+}

@@ -1,0 +1,17 @@
+package io.mirach.model.backup;
+
+/** Why work on backups failed, and what to do about it. */
+public record Problem(String code, String message, String remedy) {
+    private static final int MAX_CHARS = 1000;
+
+    public Problem {
+        code = tamed(code);
+        message = tamed(message);
+        remedy = tamed(remedy);
+    }
+
+    /** Its words may be a backup store's. */
+    private static String tamed(String text) {
+        return text.substring(0, Math.min(text.length(), MAX_CHARS)).replaceAll("\\p{C}", " ");
+    }
+}

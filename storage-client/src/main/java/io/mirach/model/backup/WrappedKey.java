@@ -1,0 +1,37 @@
+package io.mirach.model.backup;
+
+import io.mirach.model.trust.Sha256;
+import java.util.Objects;
+import java.util.regex.Pattern;
+
+/**
+ * A random key, encrypted by a wrapping key.
+ *
+ * @param key the name of the wrapping key
+ * @param wrapped as the holder of that key wrote it
+ * @param check tells the right key from a wrong one
+ */
+public record WrappedKey(String key, String wrapped, String check) {
+    private static final Pattern NAME = Pattern.compile("(file|transit)-[0-9a-f]{32}");
+
+    public WrappedKey {
+        checkName(key);
+        Objects.requireNonNull(wrapped, "wrapped");
+        Objects.requireNonNull(check, "check");
+    }
+
+    /** Names are random, and begin with the kind of their key's holder. */
+    public static String checkName(String key) {
+        if (!NAME.matcher(key).matches()) {
+            throw new IllegalArgumentException("a key's name must match " + NAME);
+        }
+        return key;
+    }
+
+    /**
+     * @param plain the key in hexadecimal, in lower case
+     */
+    public static String checkOf(String plain) {
+        return Sha256.ofText("mirach key check " + plain);
+    }
+}
