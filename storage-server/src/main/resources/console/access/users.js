@@ -22,7 +22,10 @@ import { projectChoices } from "../volumes/actions/targets.js";
 const KINDS = { TOKEN: "Token", CODE: "Unused code", KEY: "Key" };
 
 /** @param {Access} access */
-function reach({ projects, ordersOf }) {
+function reach({ projects, ordersOf, backups }) {
+  if (backups) {
+    return "backups of all projects";
+  }
   if (ordersOf) {
     return `orders of ${ordersOf}`;
   }

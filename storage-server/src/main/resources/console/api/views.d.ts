@@ -209,6 +209,7 @@ export type Access = {
   name: string;
   projects: string[];
   ordersOf?: string;
+  backups?: boolean;
   expiresAtMs: number;
 };
 export type AuditRecord = {

@@ -12,6 +12,7 @@ import java.util.Optional;
  * @param expiresAtMs of the token, the code, or the key's certificate; 0 if a key has none yet
  * @param outdated whether a key's certificate is not from today's CA
  * @param ordersOf the project whose orders alone a gateway takes
+ * @param backups true for a gateway that is a backup worker; else empty
  */
 public record AccessView(
         String id,
@@ -21,7 +22,8 @@ public record AccessView(
         List<String> projects,
         long expiresAtMs,
         boolean outdated,
-        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> ordersOf) {
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> ordersOf,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Boolean> backups) {
     /** What proves it. */
     public enum Kind {
         KEY,
@@ -31,6 +33,19 @@ public record AccessView(
 
     public AccessView {
         projects = List.copyOf(projects);
+    }
+
+    /** Not of a backup worker. */
+    public AccessView(
+            String id,
+            Kind kind,
+            Role role,
+            String name,
+            List<String> projects,
+            long expiresAtMs,
+            boolean outdated,
+            Optional<String> ordersOf) {
+        this(id, kind, role, name, projects, expiresAtMs, outdated, ordersOf, Optional.empty());
     }
 
     /** Not for one project's orders. */

@@ -17,6 +17,7 @@ import java.util.OptionalLong;
  * @param lifeMs of a user's token; 12 hours if it is left out
  * @param replace the key that a node or gateway of that name has so far ends once the code is used
  * @param ordersOf makes a gateway that takes this project's orders and gets nothing else
+ * @param backups makes a gateway a backup worker, which reads and writes all projects' volumes
  */
 public record GrantRequest(
         Role role,
@@ -25,7 +26,8 @@ public record GrantRequest(
         @HasDefault List<String> hosts,
         OptionalLong lifeMs,
         Optional<Boolean> replace,
-        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> ordersOf) {
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> ordersOf,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Boolean> backups) {
     private static final Duration DEFAULT_LIFE = Duration.ofHours(12);
     private static final Duration MAX_LIFE = Duration.ofDays(3650);
 
@@ -37,6 +39,12 @@ public record GrantRequest(
         hosts = hosts == null ? List.of() : List.copyOf(hosts);
         // Fails now rather than when it is used.
         new Grant(role, name, projects, hosts, 0, ordersOf, Optional.empty());
+        backups = backups.filter(Boolean::booleanValue);
+        if (backups.isPresent()
+                && (role != Role.GATEWAY || !projects.isEmpty() || ordersOf.isPresent())) {
+            throw new IllegalArgumentException(
+                    "a backup worker is a gateway for all projects: name none");
+        }
         if (lifeMs.isPresent()
                 && (!role.isUser()
                         || lifeMs.getAsLong() < 1
@@ -44,6 +52,18 @@ public record GrantRequest(
             throw new IllegalArgumentException(
                     "a life is for a user's token, and " + MAX_LIFE.toDays() + " days at most");
         }
+    }
+
+    /** Not for a backup worker. */
+    public GrantRequest(
+            Role role,
+            String name,
+            List<String> projects,
+            List<String> hosts,
+            OptionalLong lifeMs,
+            Optional<Boolean> replace,
+            Optional<String> ordersOf) {
+        this(role, name, projects, hosts, lifeMs, replace, ordersOf, Optional.empty());
     }
 
     /** Not for one project's orders. */
@@ -69,10 +89,11 @@ public record GrantRequest(
         return new Grant(
                 role,
                 name,
-                projects,
+                backups.isPresent() ? List.of(Grant.ALL_PROJECTS) : projects,
                 hosts,
                 role.isUser() ? nowMs + life : 0,
                 ordersOf,
-                role == Role.PLATFORM ? Optional.of(life) : Optional.empty());
+                role == Role.PLATFORM ? Optional.of(life) : Optional.empty(),
+                backups);
     }
 }

@@ -35,6 +35,7 @@ final class AccessCommands {
                     each.name(),
                     each.ordersOf()
                             .map(project -> "orders of " + project)
+                            .or(() -> each.backups().map(yes -> "backups of all"))
                             .orElse(String.join(",", each.projects())),
                     each.outdated() ? "awaits a certificate" : Wording.moment(each.expiresAtMs()));
         }

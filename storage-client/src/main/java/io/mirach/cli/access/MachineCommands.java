@@ -112,7 +112,8 @@ final class MachineCommands {
                 "Examples:",
                 "  mirach gateway add hypervisor-1",
                 "  mirach gateway add hypervisor-2 --project web --project db",
-                "  mirach gateway add compute-1 --orders-of cloud"
+                "  mirach gateway add compute-1 --orders-of cloud",
+                "  mirach gateway add backup-1 --backups"
             })
     static final class AddGateway extends InviteCommand {
         @Parameters(paramLabel = "NAME", description = "As its configuration has it.")
@@ -131,6 +132,12 @@ final class MachineCommands {
                 description =
                         "It takes the orders for this project's volumes, and gets nothing else. Its certificate names only each --host.")
         Optional<String> ordersOf = Optional.empty();
+
+        @Option(
+                names = "--backups",
+                description =
+                        "It is a backup worker: it reads and writes the volumes of all projects. Tenants cannot order volumes there.")
+        boolean backups;
 
         @Option(
                 names = "--host",
@@ -153,7 +160,8 @@ final class MachineCommands {
                     hosts,
                     OptionalLong.empty(),
                     Optional.of(replace),
-                    ordersOf);
+                    ordersOf,
+                    Optional.of(backups));
         }
 
         @Override

@@ -7,7 +7,9 @@ import io.mirach.admin.GatewayView;
 import io.mirach.admin.HostOrderView;
 import io.mirach.admin.Routes;
 import io.mirach.admin.VolumeView;
+import io.mirach.admin.access.AccessClient;
 import io.mirach.cli.ChangeCommand;
+import io.mirach.model.trust.Role;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
@@ -71,6 +73,27 @@ final class GatewayRemoveCommand extends ChangeCommand {
         return List.of(AdminCall.delete(Routes.removal(name, force)));
     }
 
+    /** Whether it has only a key or a code, as a backup worker that listens nowhere. */
+    private boolean isUnannounced(AdminClient client) {
+        if (client.gateways().stream().anyMatch(gateway -> gateway.name().equals(name))) {
+            return false;
+        }
+        try {
+            return new AccessClient(client)
+                    .all().stream()
+                            .anyMatch(
+                                    each ->
+                                            each.role() == Role.GATEWAY
+                                                    && each.name().equals(name));
+        } catch (MirachException e) {
+            if (e.code().handling() != ErrorCode.Handling.FAIL) {
+                throw e;
+            }
+            // The cluster has no keys, or the caller may not see them.
+            return false;
+        }
+    }
+
     private Known look(AdminClient client) {
         GatewayView gateway =
                 client.gateways().stream()
@@ -104,6 +127,9 @@ final class GatewayRemoveCommand extends ChangeCommand {
 
     @Override
     protected String check(AdminClient client) {
+        if (isUnannounced(client)) {
+            return "remove gateway " + name;
+        }
         Known known = look(client);
         if (!force && !known.hosts().isEmpty()) {
             HostOrderView order = known.hosts().get(0);
@@ -141,6 +167,11 @@ final class GatewayRemoveCommand extends ChangeCommand {
 
     @Override
     protected void change(AdminClient client, PrintWriter out) {
+        if (isUnannounced(client)) {
+            client.removeGateway(name, force);
+            out.println("gateway " + name + " is removed");
+            return;
+        }
         Known known = look(client);
         client.removeGateway(name, force);
         out.println("gateway " + name + " is removed" + known.loses());

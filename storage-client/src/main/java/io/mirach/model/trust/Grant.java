@@ -17,6 +17,7 @@ import java.util.stream.Stream;
  * @param expiresAtMs of a token, since 1970; 0 for a key, which does not expire
  * @param ordersOf the one project whose volumes may be ordered at a gateway, which gets no others
  * @param lifeMs of a token that its holder may renew
+ * @param backups true for a gateway that is a backup worker; else empty
  */
 public record Grant(
         Role role,
@@ -25,7 +26,8 @@ public record Grant(
         List<String> hosts,
         long expiresAtMs,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> ordersOf,
-        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Long> lifeMs) {
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Long> lifeMs,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Boolean> backups) {
     /** Among a gateway's projects. */
     public static final String ALL_PROJECTS = "*";
 
@@ -62,6 +64,23 @@ public record Grant(
                 ordersOf.isEmpty() || (role == Role.GATEWAY && projects.isEmpty()),
                 "only a gateway without projects can be for one project's orders");
         require(lifeMs.isEmpty() || role == Role.PLATFORM, "only a platform renews its token");
+        backups = backups.filter(Boolean::booleanValue);
+        require(
+                backups.isEmpty()
+                        || (role == Role.GATEWAY && projects.equals(List.of(ALL_PROJECTS))),
+                "a backup worker is a gateway for all projects");
+    }
+
+    /** Not of a backup worker. */
+    public Grant(
+            Role role,
+            String name,
+            List<String> projects,
+            List<String> hosts,
+            long expiresAtMs,
+            Optional<String> ordersOf,
+            Optional<Long> lifeMs) {
+        this(role, name, projects, hosts, expiresAtMs, ordersOf, lifeMs, Optional.empty());
     }
 
     /** One that is neither for a project's orders nor renewed. */
@@ -99,9 +118,16 @@ public record Grant(
 
     /** The lowest level of a cluster that can have it. */
     public int level() {
+        if (runsBackups()) {
+            return ClusterLevel.BACKUPS;
+        }
         return role == Role.PLATFORM || ordersOf.isPresent()
                 ? ClusterLevel.PLATFORMS
                 : ClusterLevel.TRUST;
+    }
+
+    public boolean runsBackups() {
+        return backups.isPresent();
     }
 
     public boolean hasExpired(long nowMs) {
@@ -114,7 +140,7 @@ public record Grant(
 
     /** Whether the users of a project may order their volumes at this gateway. */
     public boolean serves(String project) {
-        return covers(project) || isForOrdersOf(project);
+        return (covers(project) && !runsBackups()) || isForOrdersOf(project);
     }
 
     public boolean isForOrdersOf(String project) {
@@ -133,10 +159,10 @@ public record Grant(
     }
 
     public Grant with(String holder, long endMs) {
-        return new Grant(role, holder, projects, hosts, endMs, ordersOf, lifeMs);
+        return new Grant(role, holder, projects, hosts, endMs, ordersOf, lifeMs, backups);
     }
 
     public Grant withProjects(List<String> others) {
-        return new Grant(role, name, others, hosts, expiresAtMs, ordersOf, lifeMs);
+        return new Grant(role, name, others, hosts, expiresAtMs, ordersOf, lifeMs, backups);
     }
 }

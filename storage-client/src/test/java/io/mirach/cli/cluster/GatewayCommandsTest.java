@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mirach.admin.ExportView;
 import io.mirach.admin.GatewayView;
 import io.mirach.admin.VolumeView;
+import io.mirach.admin.access.AccessView;
 import io.mirach.cli.CliOnFakeServer;
 import io.mirach.cli.CliRun;
 import io.mirach.cli.ExitCode;
@@ -12,6 +13,7 @@ import io.mirach.model.Attachment;
 import io.mirach.model.IoLimits;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.trust.Role;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -54,6 +56,29 @@ class GatewayCommandsTest extends CliOnFakeServer {
                                 0,
                                 "gateway old is removed; no longer to be offered by it: vm1\n",
                                 ""));
+    }
+
+    @Test
+    void aBackupWorkerThatNeverAnnouncedItselfIsListedAndRemoved() {
+        server.on("GET /v1/gateways", List.of())
+                .on(
+                        "GET /v1/access",
+                        List.of(
+                                new AccessView(
+                                        "1f",
+                                        AccessView.Kind.KEY,
+                                        Role.GATEWAY,
+                                        "worker",
+                                        List.of("*"),
+                                        0,
+                                        false,
+                                        Optional.empty(),
+                                        Optional.of(true))))
+                .on("DELETE /v1/gateways/worker", "");
+
+        assertThat(run("access", "ls").out()).contains("backups of all");
+        assertThat(run("gateway", "rm", "worker").exitCode()).isZero();
+        assertThat(server.calls()).contains("DELETE /v1/gateways/worker");
     }
 
     @Test

@@ -226,6 +226,7 @@ public sealed interface TrustCommand extends MetaCommand {
     private static String described(Grant grant) {
         return (grant.role().word() + " " + grant.name() + " " + String.join(",", grant.projects()))
                         .strip()
-                + grant.ordersOf().map(project -> " with the orders of " + project).orElse("");
+                + grant.ordersOf().map(project -> " with the orders of " + project).orElse("")
+                + (grant.runsBackups() ? " for backups" : "");
     }
 }

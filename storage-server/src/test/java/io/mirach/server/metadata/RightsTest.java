@@ -14,7 +14,9 @@ import static io.mirach.server.metadata.Tenancy.redeem;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
+import io.mirach.admin.access.GrantRequest;
 import io.mirach.model.Attachment;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Project;
 import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
@@ -28,6 +30,7 @@ import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -384,6 +387,29 @@ class RightsTest {
         join("second", Grant.forOrdersOf(project, "hv"));
 
         assertThat(access().exports()).hasSize(project.equals("red") ? 1 : 0);
+    }
+
+    @Test
+    void aBackupWorkerUsesAllVolumesButTakesNoTenantsOrders() {
+        Grant asked =
+                new GrantRequest(
+                                Role.GATEWAY,
+                                "hv",
+                                List.of(),
+                                List.of(),
+                                OptionalLong.empty(),
+                                Optional.empty(),
+                                Optional.empty(),
+                                Optional.of(true))
+                        .grantAt(0);
+        Caller worker = join("key", asked);
+        asRoot(new NodeCommand.AddGateway(MetaFixtures.gateway("hv")));
+
+        Grant given = cluster.trust().ofGateway("hv").orElseThrow();
+        assertThat(given.withProjects(given.projects()).runsBackups()).isTrue();
+        assertThat(given.level()).isEqualTo(ClusterLevel.BACKUPS);
+        assertThat(codeOf(platform("red"), export(VM, "hv"))).isEqualTo(ErrorCode.NO_SUCH_GATEWAY);
+        assertThat(codeOf(worker, attach(VM, worker))).isEqualTo(ErrorCode.OK);
     }
 
     @Test

@@ -276,7 +276,8 @@ public final class GrantAdmin {
                 grant.projects(),
                 expiresAtMs,
                 outdated,
-                grant.ordersOf());
+                grant.ordersOf(),
+                grant.backups());
     }
 
     /**
