@@ -17,7 +17,7 @@ import java.util.Set;
  */
 public final class WriteFailure {
     /** As the system says it where its language is English. */
-    public static final String DISK_FULL = "No space left on device";
+    private static final String DISK_FULL = "No space left on device";
 
     private static final Path STANDARD_OUTPUT = Path.of("/proc/self/fd/1");
     private static final int FILE_TYPE = 0170000;

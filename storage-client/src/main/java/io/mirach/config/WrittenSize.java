@@ -48,6 +48,21 @@ public final class WrittenSize {
         return parse(PER_SECOND.matcher(text.strip()).replaceFirst(""));
     }
 
+    /** At most one decimal, rounded down: {@code 10 GiB}, {@code 1.4 GiB}, {@code 0 B}. */
+    public static String format(long bytes) {
+        if (bytes < 0) {
+            return "-" + format(-bytes);
+        }
+        if (bytes < 1024) {
+            return bytes + " B";
+        }
+        int power = (63 - Long.numberOfLeadingZeros(bytes)) / 10;
+        long whole = bytes >> (10 * power);
+        long tenths = ((bytes >> (10 * power - 10)) & 1023) * 10 / 1024;
+        String number = whole >= 100 || tenths == 0 ? "" + whole : whole + "." + tenths;
+        return number + " " + UNITS.charAt(power) + "iB";
+    }
+
     private static long bytes(String text, BigDecimal number, int power) {
         BigDecimal bytes = number.multiply(BigDecimal.valueOf(1L << (10 * power)));
         if (power > 0 && bytes.stripTrailingZeros().scale() > 0) {

@@ -5,8 +5,6 @@ import io.mirach.admin.CreateSnapshotRequest;
 import io.mirach.admin.ResizeRequest;
 import io.mirach.admin.SnapshotView;
 import io.mirach.admin.VolumeView;
-import io.mirach.cli.OrderlyEnd;
-import io.mirach.cli.Progress;
 import io.mirach.client.VolumeIo;
 import io.mirach.model.Attachment;
 import io.mirach.model.Block;
@@ -16,6 +14,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.function.LongConsumer;
 
 /**
  * The volume that a backup is imported to. After each import it has a snapshot whose digest is
@@ -27,17 +26,15 @@ final class BackupTarget {
 
     private final ChosenVolume chosen;
     private final AdminClient admin;
-    private final Progress waiting;
-    private final TransferProgress progress;
-    private final OrderlyEnd end;
+    private final Supervisor supervisor;
+    private final LongConsumer progress;
     private final String volume;
 
-    BackupTarget(ChosenVolume chosen, Progress waiting, TransferProgress progress, OrderlyEnd end) {
+    BackupTarget(ChosenVolume chosen, Supervisor supervisor) {
         this.chosen = chosen;
         this.admin = chosen.admin();
-        this.end = end;
-        this.waiting = waiting;
-        this.progress = progress;
+        this.supervisor = supervisor;
+        this.progress = supervisor.meter("imported", 0);
         this.volume = chosen.name();
     }
 
@@ -59,7 +56,7 @@ final class BackupTarget {
     void fill(VolumeConnection connection, BackupStream.Reader stream)
             throws IOException, InterruptedException {
         ContentDigest digest = ContentDigest.ofNothing();
-        BackupImport.apply(stream, connection.volume(), digest, progress::at);
+        BackupImport.apply(stream, connection.volume(), digest, progress);
         takeSnapshot(stream.header().snapshot(), connection.volume(), digest);
     }
 
@@ -69,7 +66,7 @@ final class BackupTarget {
         checkSnapshotIsFree(header);
         ContentDigest digest;
         try (VolumeConnection connection = attached()) {
-            digest = new KnownDigests(connection, progress::at).ofHead();
+            digest = new KnownDigests(connection, progress).ofHead();
             apply(stream, connection.volume(), digest);
             if (connection.volume().sizeBytes() == header.sizeBytes()) {
                 finish(header, connection.volume(), digest);
@@ -84,7 +81,7 @@ final class BackupTarget {
             throw halfDone(header, e);
         }
         try (VolumeConnection connection = attached()) {
-            ContentDigest now = new KnownDigests(connection, progress::at).ofHead();
+            ContentDigest now = new KnownDigests(connection, progress).ofHead();
             if (!now.toString().equals(digest.toString())) {
                 throw halfDone(
                         header,
@@ -108,10 +105,10 @@ final class BackupTarget {
             // The way back, if this breaks off.
             takeSnapshot(base.snapshot(), head, digest);
         }
-        end.leaves(halfDone() + ": " + goBack(header));
+        supervisor.leaves(halfDone() + ": " + goBack(header));
         try {
             grow(head, header.sizeBytes());
-            BackupImport.apply(stream, head, digest, progress::at);
+            BackupImport.apply(stream, head, digest, progress);
         } catch (MirachException | IOException e) {
             throw halfDone(header, e);
         }
@@ -119,7 +116,7 @@ final class BackupTarget {
 
     private void finish(BackupHeader header, VolumeIo head, ContentDigest digest)
             throws InterruptedException {
-        end.leaves("volume " + volume + " is up to date, but may have no snapshot of that");
+        supervisor.leaves("volume " + volume + " is up to date, but may have no snapshot of that");
         String base = header.base().orElseThrow().snapshot();
         // An increment may lead from a snapshot to itself: then that one is taken already.
         if (!base.equals(header.snapshot())) {
@@ -128,7 +125,7 @@ final class BackupTarget {
             }
             takeSnapshot(header.snapshot(), head, digest);
         }
-        end.leaves("");
+        supervisor.leaves("");
     }
 
     /**
@@ -156,7 +153,7 @@ final class BackupTarget {
 
     private void shrink(long sizeBytes) throws InterruptedException {
         VolumeView shrunk =
-                waiting.watch(
+                supervisor.watch(
                         () -> admin.resizeVolume(volume, new ResizeRequest(sizeBytes, true, false)),
                         v -> v.resizingToBytes().isEmpty(),
                         v -> "waiting for volume " + volume + " to shrink",
@@ -175,7 +172,7 @@ final class BackupTarget {
         }
         admin.resizeVolume(volume, new ResizeRequest(sizeBytes, false, false));
         long grown =
-                waiting.watch(
+                supervisor.watch(
                         head::sizeBytes,
                         size -> size == sizeBytes,
                         size -> "waiting for volume " + volume + " to grow",
@@ -209,7 +206,7 @@ final class BackupTarget {
         SnapshotView taken = admin.createSnapshot(volume, new CreateSnapshotRequest(name.name()));
         if (taken.state() == Snapshot.State.SEALING) {
             taken =
-                    waiting.watch(
+                    supervisor.watch(
                             () -> admin.snapshot(name),
                             s -> s.state() != Snapshot.State.SEALING,
                             s -> "waiting for the placement groups of " + s.volume(),

@@ -1,6 +1,6 @@
 package io.mirach.transfer;
 
-import io.mirach.cli.ByteSize;
+import io.mirach.config.WrittenSize;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.IOException;
@@ -68,9 +68,9 @@ final class BlockDevice implements ExportTarget {
                             "%s has %s (%d bytes), and the volume %s"
                                     .formatted(
                                             path,
-                                            ByteSize.format(deviceBytes),
+                                            WrittenSize.format(deviceBytes),
                                             deviceBytes,
-                                            ByteSize.format(sizeBytes)))
+                                            WrittenSize.format(sizeBytes)))
                     .withRemedy("name a device of at least " + sizeBytes + " bytes");
         }
     }

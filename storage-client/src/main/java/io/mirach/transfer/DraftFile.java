@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.channels.WritableByteChannel;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,7 +19,7 @@ import java.util.Optional;
  * A file that has its name only when it is whole. Until then it is in a {@link DraftFolder} beside
  * its place, under the name that it will have: some formats write that into the file.
  */
-final class DraftFile implements ExportTarget {
+public final class DraftFile implements ExportTarget {
     private final Path target;
     private final Optional<Replaced> replaced;
     private final DraftFolder folder;
@@ -47,10 +46,11 @@ final class DraftFile implements ExportTarget {
     /**
      * Begins a file.
      *
-     * @param target no link
+     * @param target absolute, and no link
      * @param replace a file that is there; else it fails with CONFLICT, now or when it is finished
      */
-    static DraftFile create(Path target, boolean replace, PrintWriter err) throws IOException {
+    public static DraftFile create(Path target, boolean replace, PrintWriter err)
+            throws IOException {
         Optional<Replaced> replaced = Optional.empty();
         if (Files.exists(target)) {
             if (!replace) {
@@ -85,7 +85,7 @@ final class DraftFile implements ExportTarget {
     }
 
     @Override
-    public WritableByteChannel channel() {
+    public FileChannel channel() {
         return out;
     }
 

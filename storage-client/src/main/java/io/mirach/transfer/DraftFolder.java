@@ -1,6 +1,6 @@
 package io.mirach.transfer;
 
-import io.mirach.cli.ByteSize;
+import io.mirach.config.WrittenSize;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.IOException;
@@ -127,7 +127,7 @@ final class DraftFolder implements AutoCloseable {
                         "removed what an export to "
                                 + file.getFileName()
                                 + " had left when it was killed, "
-                                + ByteSize.format(left.size()));
+                                + WrittenSize.format(left.size()));
             }
         }
     }

@@ -5,14 +5,11 @@ import io.mirach.admin.CreateVolumeRequest;
 import io.mirach.admin.DetachRequest;
 import io.mirach.admin.VolumeSettings;
 import io.mirach.admin.VolumeView;
-import io.mirach.cli.OrderlyEnd;
-import io.mirach.cli.Progress;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeLabels;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
-import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -33,26 +30,16 @@ final class NewVolume {
     private static final Duration LATE_ORDER_LIMIT = Duration.ofSeconds(2);
 
     private final AdminClient admin;
-    private final Progress progress;
-    private final PrintWriter err;
-    private final OrderlyEnd end;
+    private final Supervisor supervisor;
     private final String name;
     private final long sizeBytes;
     private final String mark = UUID.randomUUID().toString();
     private boolean mayBeThere;
     private boolean answered;
 
-    NewVolume(
-            AdminClient admin,
-            Progress progress,
-            PrintWriter err,
-            OrderlyEnd end,
-            String name,
-            long sizeBytes) {
+    NewVolume(AdminClient admin, Supervisor supervisor, String name, long sizeBytes) {
         this.admin = admin.forOneTask();
-        this.progress = progress;
-        this.err = err;
-        this.end = end;
+        this.supervisor = supervisor;
         this.name = name;
         this.sizeBytes = sizeBytes;
     }
@@ -60,11 +47,11 @@ final class NewVolume {
     ChosenVolume create() throws InterruptedException {
         VolumeLabels labels = new VolumeLabels(VolumeLabels.DEFAULT_PROJECT, Map.of(TAG, mark));
         CreateVolumeRequest request = new CreateVolumeRequest(name, sizeBytes, 0, false, labels);
-        end.leaves(
+        supervisor.leaves(
                 "the unfinished volume " + name + " may still be there; remove it: " + removal());
         if (Thread.currentThread().isInterrupted()) {
             // An order would be sent before the interrupt ends it.
-            end.leaves("");
+            supervisor.leaves("");
             throw new InterruptedException("interrupted");
         }
         mayBeThere = true;
@@ -76,7 +63,7 @@ final class NewVolume {
             throw e;
         }
         VolumeView made =
-                progress.watch(
+                supervisor.watch(
                         () -> admin.volume(name),
                         v -> v.state() != Volume.State.CREATING,
                         v -> "waiting for the placement groups to know " + name,
@@ -97,13 +84,13 @@ final class NewVolume {
                         Optional.empty(),
                         Optional.of(
                                 new VolumeLabels.Change(Optional.empty(), Map.of(), List.of(TAG))));
-        progress.watch(
+        supervisor.watch(
                 () -> admin.changeVolume(name, withoutTag),
                 v -> !v.labels().tags().containsKey(TAG),
                 v -> "waiting for " + name + " to count as finished",
                 KEEP_LIMIT);
         mayBeThere = false;
-        end.leaves("");
+        supervisor.leaves("");
     }
 
     /** Also if the thread was interrupted: then it is again afterwards. */
@@ -115,10 +102,9 @@ final class NewVolume {
         boolean interrupted = Thread.interrupted();
         try {
             if (remove()) {
-                err.println("removed the unfinished volume " + name);
-                err.flush();
+                supervisor.tell("removed the unfinished volume " + name);
             }
-            end.leaves("");
+            supervisor.leaves("");
         } catch (MirachException e) {
             complain(e.getMessage());
         } catch (InterruptedException e) {
@@ -134,7 +120,7 @@ final class NewVolume {
     /** Returns false if it never was there. */
     private boolean remove() throws InterruptedException {
         Optional<VolumeView> found =
-                progress.watch(
+                supervisor.watch(
                         this::look,
                         // An order without an answer may still be on its way.
                         v -> v.isPresent() || answered,
@@ -165,7 +151,8 @@ final class NewVolume {
     }
 
     private boolean detachedIn(Duration limit) throws InterruptedException {
-        return progress.watch(
+        return supervisor
+                .watch(
                         () -> admin.volume(name),
                         v -> v.attachments().isEmpty(),
                         v -> "removing the unfinished volume " + name,
@@ -176,11 +163,10 @@ final class NewVolume {
 
     private void complain(String why) {
         // Else whoever waits for it says so.
-        if (!end.told()) {
-            err.println(
+        if (!supervisor.ending()) {
+            supervisor.tell(
                     "warning: the unfinished volume %s is still there (%s); remove it: %s"
                             .formatted(name, why, removal()));
-            err.flush();
         }
     }
 

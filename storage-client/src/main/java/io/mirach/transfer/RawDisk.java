@@ -1,6 +1,6 @@
 package io.mirach.transfer;
 
-import io.mirach.cli.ByteSize;
+import io.mirach.config.WrittenSize;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.FilterInputStream;
@@ -65,10 +65,10 @@ final class RawDisk {
             throw cutShort(
                     "it ends after %s (%d bytes), and %s ends at %s"
                             .formatted(
-                                    ByteSize.format(sizeBytes),
+                                    WrittenSize.format(sizeBytes),
                                     sizeBytes,
                                     needed.get().what(),
-                                    ByteSize.format(needed.get().offsetBytes())));
+                                    WrittenSize.format(needed.get().offsetBytes())));
         }
     }
 

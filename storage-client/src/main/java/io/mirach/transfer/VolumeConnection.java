@@ -32,7 +32,7 @@ import java.util.function.Supplier;
  * A volume that this command has attached, as a gateway of its own, or a snapshot that it reads.
  * Confined to one thread.
  */
-final class VolumeConnection implements AutoCloseable {
+public final class VolumeConnection implements AutoCloseable {
     private static final long LATE_SECONDS = 3;
 
     private final EventLoops loops = EventLoops.start("mirach-transfer", 1);
@@ -100,15 +100,20 @@ final class VolumeConnection implements AutoCloseable {
                 });
     }
 
-    /** Snapshots are opened by name, so this finds the present one, and checks what it got. */
     private static CompletableFuture<OpenSnapshot> open(
             MirachClient client, VolumeId volume, SnapshotView which) {
+        return open(client, volume, new SnapshotName(which.volume(), which.name()), which.id());
+    }
+
+    /** Snapshots are opened by name, so this finds the present one, and checks what it got. */
+    public static CompletableFuture<OpenSnapshot> open(
+            MirachClient client, VolumeId volume, SnapshotName which, long snapshotId) {
         return client.newestImage(MapScope.ofIds(Set.of(volume)))
                 .thenApply(image -> image.volumes().find(volume).orElseThrow(() -> gone(which)))
                 .thenCompose(now -> client.openSnapshot(new SnapshotName(now.name(), which.name())))
                 .thenApply(
                         opened -> {
-                            if (opened.id() != which.id()) {
+                            if (opened.id() != snapshotId) {
                                 opened.close();
                                 throw gone(which);
                             }
@@ -116,7 +121,7 @@ final class VolumeConnection implements AutoCloseable {
                         });
     }
 
-    private static MirachException gone(SnapshotView snapshot) {
+    private static MirachException gone(SnapshotName snapshot) {
         return new MirachException(
                 ErrorCode.NO_SUCH_SNAPSHOT,
                 "snapshot %s@%s was deleted or replaced meanwhile"
@@ -153,7 +158,7 @@ final class VolumeConnection implements AutoCloseable {
     }
 
     /** The value, or what it failed with as a MirachException. Blocks. */
-    static <T> T get(CompletableFuture<T> future) throws InterruptedException {
+    public static <T> T get(CompletableFuture<T> future) throws InterruptedException {
         try {
             return future.get();
         } catch (ExecutionException e) {

@@ -46,6 +46,7 @@ class ArchitectureTest {
     static final ArchRule gateway =
             knowsOnly(
                     "gateway",
+                    "backup",
                     "nbd",
                     "nvme",
                     "serving",
@@ -59,7 +60,31 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule transfer =
-            knowsOnly("transfer", "nbd", "client", "admin", "cli", "tls", "protocol", "model");
+            knowsOnly("transfer", "nbd", "client", "admin", "config", "tls", "protocol", "model");
+
+    @ArchTest
+    static final ArchRule workKnowsNoCommands =
+            noClasses()
+                    .that()
+                    .resideInAnyPackage("io.mirach.transfer..", "io.mirach.backup..")
+                    .should()
+                    .dependOnClassesThat(resideInAnyPackage("io.mirach.cli..", "picocli.."));
+
+    @ArchTest
+    static final ArchRule awsSdkStaysInTheBackupStore =
+            noClasses()
+                    .that(not(resideInAPackage("io.mirach.backup.store..")))
+                    .should()
+                    .dependOnClassesThat(resideInAPackage("software.amazon.."));
+
+    @ArchTest
+    static final ArchRule backup =
+            knowsOnly(
+                    "backup", "transfer", "client", "admin", "config", "tls", "protocol", "model");
+
+    @ArchTest
+    static final ArchRule backupHasNoCycles =
+            slices().matching("io.mirach.backup.(*)..").should().beFreeOfCycles();
 
     @ArchTest static final ArchRule admin = knowsOnly("admin", "tls", "protocol", "model");
 
@@ -67,7 +92,17 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule cli =
-            knowsOnly("cli", "admin", "host", "load", "config", "tls", "protocol", "model");
+            knowsOnly(
+                    "cli",
+                    "transfer",
+                    "backup",
+                    "admin",
+                    "host",
+                    "load",
+                    "config",
+                    "tls",
+                    "protocol",
+                    "model");
 
     /** The program finds its commands; it does not know them. */
     @ArchTest
@@ -86,14 +121,17 @@ class ArchitectureTest {
     @ArchTest static final ArchRule raftKnowsBytesAndNoVolumes = knowsOnly("raft");
 
     @ArchTest
-    static final ArchRule serverKnowsNoNbd =
+    static final ArchRule serverKnowsNoGateway =
             noClasses()
                     .that()
                     .resideInAPackage("io.mirach.server..")
                     .should()
                     .dependOnClassesThat(
                             resideInAnyPackage(
-                                    "io.mirach.nbd..", "io.mirach.nvme..", "io.mirach.gateway.."));
+                                    "io.mirach.nbd..",
+                                    "io.mirach.nvme..",
+                                    "io.mirach.gateway..",
+                                    "io.mirach.backup.."));
 
     @ArchTest
     static final ArchRule ratisStaysBehindItsSeam =

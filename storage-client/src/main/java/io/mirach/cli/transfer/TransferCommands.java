@@ -1,4 +1,4 @@
-package io.mirach.transfer;
+package io.mirach.cli.transfer;
 
 import io.mirach.cli.CommandProvider;
 import java.util.List;

@@ -1,4 +1,4 @@
-package io.mirach.transfer;
+package io.mirach.cli.transfer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,12 +1,10 @@
-package io.mirach.transfer;
+package io.mirach.cli;
 
-import io.mirach.cli.ByteSize;
-import io.mirach.cli.CliClock;
 import java.io.PrintWriter;
 import java.time.Duration;
 
 /** Says every second how far a transfer is, on standard error. Confined to one thread. */
-final class TransferProgress {
+public final class TransferProgress {
     private static final long INTERVAL_NANOS = Duration.ofSeconds(1).toNanos();
 
     private final PrintWriter err;
@@ -19,7 +17,7 @@ final class TransferProgress {
     /**
      * @param totalBytes 0 if not known
      */
-    TransferProgress(PrintWriter err, CliClock clock, String what, long totalBytes) {
+    public TransferProgress(PrintWriter err, CliClock clock, String what, long totalBytes) {
         this.err = err;
         this.clock = clock;
         this.what = what;
@@ -29,7 +27,7 @@ final class TransferProgress {
     }
 
     /** So many bytes of the volume are done, holes included. */
-    void at(long doneBytes) {
+    public void at(long doneBytes) {
         long now = clock.nanoTime();
         if (now - toldNanos < INTERVAL_NANOS) {
             return;

@@ -1,11 +1,7 @@
 package io.mirach.transfer;
 
-import io.mirach.cli.ApiOptions;
-import io.mirach.cli.ByteSize;
-import io.mirach.cli.ExitCode;
-import io.mirach.cli.MirachCommand;
-import io.mirach.cli.OrderlyEnd;
-import io.mirach.cli.Progress;
+import io.mirach.admin.AdminClient;
+import io.mirach.config.WrittenSize;
 import io.mirach.model.Attachment;
 import io.mirach.model.Block;
 import io.mirach.model.Volume;
@@ -18,88 +14,51 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
-import java.util.concurrent.Callable;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 
-/** {@code mirach volume import}. */
-@Command(
-        name = "import",
-        description = {
-            "Make a volume from the image of a disk, or bring one up to date from a backup.",
-            "What is zero in it takes no space. If it fails, or is told to end, the volume is"
-                    + " removed again.",
-            "A backup (docs/backup.md) that was exported with --from is applied to a volume that"
-                    + " holds what it was made from, which is checked. Afterwards the volume has a"
-                    + " snapshot of the same name as the one that was exported.",
-            "The formats qcow2, vmdk, vhd, vhdx, vdi, qed and ova need qemu-img; compressed images"
-                    + " need the program that unpacks them. No format is ever guessed from what is"
-                    + " in the file, but what is no disk, or was cut short, is refused."
-        },
-        footer = {
-            "",
-            "Examples:",
-            "  mirach volume import debian-12.qcow2 golden",
-            "  mirach volume import disk.raw vm1 --size 40GiB",
-            "  mirach volume import disk.raw.zst vm1",
-            "  ssh HOST cat /dev/vg0/disk | mirach volume import - vm1 --size 40GiB",
-            "  mirach volume import vm1-monday.mbk vm1-copy",
-            "  ssh HOST mirach volume export vm1@monday - --from sunday |"
-                    + " mirach volume import - vm1-copy --format backup"
-        })
-final class ImportCommand implements Callable<Integer> {
-    @Spec CommandSpec spec;
+/**
+ * Makes a volume from an image, or brings one up to date from an export file. Confined to one
+ * thread.
+ */
+public final class VolumeImport {
+    /**
+     * @param file as the user wrote it; - for standard input
+     * @param sizeBytes of the volume; by default that of the disk in the file
+     * @param format by default the file's name decides
+     */
+    public record Order(
+            String file,
+            String volume,
+            Optional<Long> sizeBytes,
+            Optional<String> format,
+            boolean dryRun) {}
 
-    @Mixin ApiOptions api;
+    private final Order order;
+    private final String file;
+    private final String name;
+    private final Supplier<AdminClient> cluster;
+    private final Supervisor supervisor;
 
-    @Parameters(index = "0", paramLabel = "FILE", description = "The image; - for standard input.")
-    String file;
+    /**
+     * @param cluster is asked only once the file has been checked
+     */
+    public VolumeImport(Order order, Supplier<AdminClient> cluster, Supervisor supervisor) {
+        this.order = order;
+        this.file = order.file();
+        this.name = order.volume();
+        this.cluster = cluster;
+        this.supervisor = supervisor;
+    }
 
-    @Parameters(index = "1", paramLabel = "VOLUME", description = "The volume's name.")
-    String name;
-
-    @Option(
-            names = {"-s", "--size"},
-            paramLabel = "SIZE",
-            description = "Of the volume. Default: that of the disk in the file.")
-    Optional<String> size = Optional.empty();
-
-    @Option(
-            names = "--format",
-            paramLabel = "FORMAT",
-            description =
-                    "raw, backup, qcow2, vmdk, vhd, vhdx, vdi, qed or ova; or how a raw disk or"
-                            + " backup is compressed: gzip, xz, zstd, bzip2, lz4, lzip or lzop."
-                            + " Default: by the file's name, else raw. If it is given, raw takes any"
-                            + " bytes as they are.")
-    Optional<String> format = Optional.empty();
-
-    @Option(
-            names = "--dry-run",
-            description = "Check file and cluster and say what would be done; change nothing.")
-    boolean dryRun;
-
-    private OrderlyEnd end;
-
-    @Override
-    public Integer call() throws InterruptedException {
+    /**
+     * Blocks, and returns what to tell the user. A failure or an interrupt removes a new volume.
+     */
+    public String run(InputStream standardInput) throws IOException, InterruptedException {
         checkName();
-        end = OrderlyEnd.cleaningUp(spec.commandLine().getErr());
-        try {
-            return end.during(
-                    () -> {
-                        try (ImageSource source = open()) {
-                            refuseEmpty(source);
-                            return from(source);
-                        }
-                    });
-        } catch (IOException e) {
-            throw new MirachException(
-                    ErrorCode.INVALID_ARGUMENT, "cannot read " + file + ": " + e.getMessage(), e);
+        try (ImageSource source = open(standardInput)) {
+            refuseEmpty(source);
+            return from(source);
         }
     }
 
@@ -123,26 +82,25 @@ final class ImportCommand implements Callable<Integer> {
         }
     }
 
-    private ImageSource open() throws IOException {
+    private ImageSource open(InputStream input) throws IOException {
         if (!file.equals("-")) {
             return ImageSource.open(Path.of(file));
         }
-        InputStream input = MirachCommand.contextOf(spec).input();
         return input == System.in
                 ? ImageSource.ofStandardInput()
                 : ImageSource.ofStream(ImageSource.STANDARD_INPUT, input);
     }
 
-    private int from(ImageSource source) throws IOException, InterruptedException {
+    private String from(ImageSource source) throws IOException, InterruptedException {
         Path named = Path.of(file);
         Optional<Compression> packed =
-                format.isPresent()
-                        ? format.flatMap(Compression::ofWord)
+                order.format().isPresent()
+                        ? order.format().flatMap(Compression::ofWord)
                         : Compression.ofName(named);
         if (packed.isPresent()) {
             return fromPacked(source, packed.get());
         }
-        ImageFormat chosen = ImageFormat.of(format, named);
+        ImageFormat chosen = ImageFormat.of(order.format(), named);
         return switch (chosen) {
             case BACKUP -> fromBackup(source.bytes(), isDevice(source));
             case RAW -> fromRaw(source);
@@ -154,8 +112,8 @@ final class ImportCommand implements Callable<Integer> {
         return new RawDisk(source.name(), source.file());
     }
 
-    private int fromRaw(ImageSource source) throws IOException, InterruptedException {
-        boolean asItIs = format.isPresent();
+    private String fromRaw(ImageSource source) throws IOException, InterruptedException {
+        boolean asItIs = order.format().isPresent();
         if (!asItIs) {
             rawDisk(source).checkBeginning(source.beginning());
             source.checkNotInUse();
@@ -176,19 +134,19 @@ final class ImportCommand implements Callable<Integer> {
                                     .orElseGet(() -> DataRuns.all(diskBytes)),
                             source::bytes,
                             connection.volume(),
-                            transferProgress("imported", diskBytes)::at);
+                            supervisor.meter("imported", diskBytes));
                     source.checkUnchanged();
                 });
     }
 
     /** What comes once, and whose end is seen when all was read. */
-    private int fromStream(ImageSource source, long sizeBytes, boolean asItIs)
+    private String fromStream(ImageSource source, long sizeBytes, boolean asItIs)
             throws IOException, InterruptedException {
         return into(
                 sizeBytes,
                 connection -> {
                     RawDisk.Watched in = new RawDisk.Watched(source.bytes());
-                    RawImage.read(in, connection.volume(), transferProgress("imported", 0)::at);
+                    RawImage.read(in, connection.volume(), supervisor.meter("imported", 0));
                     if (!asItIs) {
                         rawDisk(source).checkEnd(source.beginning(), in.end(), in.sizeBytes());
                     }
@@ -196,7 +154,7 @@ final class ImportCommand implements Callable<Integer> {
     }
 
     private long givenSizeBytes(String source) {
-        return size.map(text -> ByteSize.parse("--size", text))
+        return order.sizeBytes()
                 .orElseThrow(
                         () ->
                                 new MirachException(
@@ -208,23 +166,21 @@ final class ImportCommand implements Callable<Integer> {
 
     /** Of the volume, for a disk whose size is known. */
     private long sizeFor(long diskBytes) {
-        long sizeBytes =
-                size.map(text -> ByteSize.parse("--size", text))
-                        .orElseGet(() -> roundedUp(diskBytes));
+        long sizeBytes = order.sizeBytes().orElseGet(() -> roundedUp(diskBytes));
         if (sizeBytes < diskBytes) {
             throw new MirachException(
                             ErrorCode.INVALID_ARGUMENT,
                             "the disk in %s has %s, more than --size %s"
                                     .formatted(
                                             file,
-                                            ByteSize.format(diskBytes),
-                                            ByteSize.format(sizeBytes)))
+                                            WrittenSize.format(diskBytes),
+                                            WrittenSize.format(sizeBytes)))
                     .withRemedy("give --size " + roundedUp(diskBytes) + ", or leave it out");
         }
         return sizeBytes;
     }
 
-    private int fromPacked(ImageSource source, Compression packed)
+    private String fromPacked(ImageSource source, Compression packed)
             throws IOException, InterruptedException {
         Optional<Content> seen = Content.in(source.beginning(), new byte[0]);
         if (!seen.flatMap(Content::format).equals(Optional.of(packed.word()))) {
@@ -244,7 +200,7 @@ final class ImportCommand implements Callable<Integer> {
             }
         }
         long sizeBytes =
-                size.isEmpty() && source.file().isPresent()
+                order.sizeBytes().isEmpty() && source.file().isPresent()
                         ? roundedUp(unpackedBytes(source, packed))
                         : givenSizeBytes(source.name());
         try (Unpacking in = new Unpacking(file, packed, source.bytes());
@@ -279,22 +235,22 @@ final class ImportCommand implements Callable<Integer> {
     private long unpackedBytes(ImageSource source, Compression packed)
             throws IOException, InterruptedException {
         checkNameIsFree();
-        progress()
-                .tell("unpacking " + file + " once to see how large the disk is (or give --size)");
-        TransferProgress measuring = transferProgress("unpacked", 0);
+        supervisor.tell(
+                "unpacking " + file + " once to see how large the disk is (or give --size)");
+        LongConsumer measuring = supervisor.meter("unpacked", 0);
         try (Unpacking in = new Unpacking(file, packed, source.bytes())) {
             byte[] some = new byte[1 << 20];
             long bytes = 0;
             for (int length = in.read(some); length >= 0; length = in.read(some)) {
                 bytes += length;
-                measuring.at(bytes);
+                measuring.accept(bytes);
             }
             return bytes;
         }
     }
 
     /** By qemu-img. */
-    private int fromImage(ImageSource source, ImageFormat chosen)
+    private String fromImage(ImageSource source, ImageFormat chosen)
             throws IOException, InterruptedException {
         if (source.file().isEmpty()) {
             throw new MirachException(
@@ -315,13 +271,13 @@ final class ImportCommand implements Callable<Integer> {
         return into(
                 sizeFor(diskBytes),
                 connection -> {
-                    TransferProgress progress = transferProgress("imported", diskBytes);
+                    LongConsumer progress = supervisor.meter("imported", diskBytes);
                     QemuImg.read(
                             image,
                             chosen,
                             connection.volume(),
                             connection.loops(),
-                            hundredths -> progress.at((long) (diskBytes / 100.0 * hundredths)));
+                            hundredths -> progress.accept((long) (diskBytes / 100.0 * hundredths)));
                     source.checkUnchanged();
                 });
     }
@@ -344,9 +300,9 @@ final class ImportCommand implements Callable<Integer> {
         return Files.exists(path) && BlockDevice.is(path);
     }
 
-    private int fromBackup(InputStream bytes, boolean onDevice)
+    private String fromBackup(InputStream bytes, boolean onDevice)
             throws IOException, InterruptedException {
-        if (size.isPresent()) {
+        if (order.sizeBytes().isPresent()) {
             throw new MirachException(
                             ErrorCode.INVALID_ARGUMENT, "a backup says itself how large it is")
                     .withRemedy("leave --size out");
@@ -359,41 +315,20 @@ final class ImportCommand implements Callable<Integer> {
                     header.sizeBytes(),
                     connection -> target(connection.chosen()).fill(connection, stream));
         }
-        BackupTarget target = target(ChosenVolume.lookUp(api.client(), name));
+        BackupTarget target = target(ChosenVolume.lookUp(cluster.get(), name));
         String from = header.base().get().snapshot();
-        if (dryRun) {
+        if (order.dryRun()) {
             target.checkSnapshotIsFree(header);
-            say(
-                    "would bring volume %s from %s to %s; nothing is changed (--dry-run)"
-                            .formatted(name, from, header.snapshot()));
-            return ExitCode.OK.number();
+            return "would bring volume %s from %s to %s; nothing is changed (--dry-run)"
+                    .formatted(name, from, header.snapshot());
         }
         target.update(stream);
-        say(
-                "brought volume %s from %s to %s of %s"
-                        .formatted(name, from, header.snapshot(), header.volume()));
-        return ExitCode.OK.number();
-    }
-
-    private void say(String line) {
-        spec.commandLine().getOut().println(line);
-        spec.commandLine().getOut().flush();
+        return "brought volume %s from %s to %s of %s"
+                .formatted(name, from, header.snapshot(), header.volume());
     }
 
     private BackupTarget target(ChosenVolume volume) {
-        return new BackupTarget(volume, progress(), transferProgress("imported", 0), end);
-    }
-
-    private Progress progress() {
-        return new Progress(spec.commandLine().getErr(), MirachCommand.contextOf(spec).clock());
-    }
-
-    private TransferProgress transferProgress(String what, long totalBytes) {
-        return new TransferProgress(
-                spec.commandLine().getErr(),
-                MirachCommand.contextOf(spec).clock(),
-                what,
-                totalBytes);
+        return new BackupTarget(volume, supervisor);
     }
 
     private static long roundedUp(long bytes) {
@@ -405,23 +340,14 @@ final class ImportCommand implements Callable<Integer> {
         void fill(VolumeConnection connection) throws IOException, InterruptedException;
     }
 
-    private int into(long sizeBytes, Filling filling) throws IOException, InterruptedException {
+    private String into(long sizeBytes, Filling filling) throws IOException, InterruptedException {
         checkSize(sizeBytes);
-        if (dryRun) {
+        if (order.dryRun()) {
             checkNameIsFree();
-            say(
-                    "would create volume %s of %s and fill it; nothing is changed (--dry-run)"
-                            .formatted(name, ByteSize.format(sizeBytes)));
-            return ExitCode.OK.number();
+            return "would create volume %s of %s and fill it; nothing is changed (--dry-run)"
+                    .formatted(name, WrittenSize.format(sizeBytes));
         }
-        NewVolume volume =
-                new NewVolume(
-                        api.client(),
-                        progress(),
-                        spec.commandLine().getErr(),
-                        end,
-                        name,
-                        sizeBytes);
+        NewVolume volume = new NewVolume(cluster.get(), supervisor, name, sizeBytes);
         try {
             try (VolumeConnection connection =
                     VolumeConnection.attached(volume.create(), Attachment.Mode.READ_WRITE)) {
@@ -431,12 +357,11 @@ final class ImportCommand implements Callable<Integer> {
         } finally {
             volume.removeUnlessKept();
         }
-        say("imported %s to volume %s, %s".formatted(file, name, ByteSize.format(sizeBytes)));
-        return ExitCode.OK.number();
+        return "imported %s to volume %s, %s".formatted(file, name, WrittenSize.format(sizeBytes));
     }
 
     private void checkNameIsFree() {
-        if (api.client().volumes().stream()
+        if (cluster.get().volumes().stream()
                 .anyMatch(v -> v.name().equals(name) && v.state() != Volume.State.DELETING)) {
             throw new MirachException(
                     ErrorCode.VOLUME_EXISTS, "there is a volume '" + name + "' already");
