@@ -37,6 +37,7 @@
     <dropwizard-metrics.version>4.2.40</dropwizard-metrics.version>
     <jmh.version>1.37</jmh.version>
     <junit.version>5.13.4</junit.version>
+    <aws.version>2.59.7</aws.version>
     <picocli.version>4.7.7</picocli.version>
     <jackson.version>2.23.0</jackson.version>
     <javalin.version>7.2.3</javalin.version>
@@ -176,6 +177,31 @@
         <groupId>io.dropwizard.metrics</groupId>
         <artifactId>metrics-jmx</artifactId>
         <version>${dropwizard-metrics.version}</version>
+      </dependency>
+      <!-- With the JDK's HTTP client, and no other. -->
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>s3</artifactId>
+        <version>${aws.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>apache-client</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>apache5-client</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>netty-nio-client</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>url-connection-client</artifactId>
+        <version>${aws.version}</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>

@@ -1,0 +1,156 @@
+package io.mirach.backup.key;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.mirach.backup.key.TransitService.Answer;
+import io.mirach.model.backup.WrappedKey;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import java.util.Base64;
+import java.util.Map;
+import java.util.Optional;
+
+/** Wrapping keys that never leave the transit engine of Vault or OpenBao. */
+public final class TransitKeys implements KeyHolder {
+    public static final String KIND = "transit";
+
+    private static final String NO_CIPHER_TEXT = "vault:v1:" + "A".repeat(80);
+
+    private final TransitService service;
+
+    public TransitKeys(TransitService service) {
+        this.service = service;
+    }
+
+    @Override
+    public String placeOf(String key) {
+        return service + path("keys", key);
+    }
+
+    @Override
+    public WrappedKey wrap(String key, byte[] plain) {
+        // Vault makes a missing key if the token may. It heeds the type only then, and knows no
+        // such type.
+        Answer answer =
+                service.post(
+                        path("encrypt", key),
+                        Map.of(
+                                "plaintext",
+                                Base64.getEncoder().encodeToString(plain),
+                                "type",
+                                "never-create"));
+        return new WrappedKey(
+                key,
+                field(ofExisting(answer, "wrap with", key), "ciphertext", key),
+                KeyBytes.checkOf(plain));
+    }
+
+    @Override
+    public byte[] unwrap(WrappedKey wrapped) {
+        String key = wrapped.key();
+        Answer answer = decrypt(key, wrapped.wrapped());
+        if (answer.status() == 400) {
+            throw KeyBytes.wrongKey(said(answer, key));
+        }
+        try {
+            return KeyBytes.checked(
+                    wrapped,
+                    Base64.getDecoder()
+                            .decode(field(good(answer, "unwrap with", key), "plaintext", key)));
+        } catch (IllegalArgumentException malformed) {
+            throw refused(answer, "give Base64 for", key);
+        }
+    }
+
+    @Override
+    public Optional<String> absence(String key) {
+        Answer answer = decrypt(key, NO_CIPHER_TEXT);
+        if (answer.status() != 400) {
+            throw refused(answer, "unwrap with", key);
+        }
+        return answer.words().contains("encryption key not found")
+                ? Optional.of(said(answer, key))
+                : Optional.empty();
+    }
+
+    private Answer decrypt(String key, String cipherText) {
+        return service.post(path("decrypt", key), Map.of("ciphertext", cipherText));
+    }
+
+    @Override
+    public String create() {
+        String key = KIND + "-" + KeyBytes.randomHex(16);
+        good(service.post(path("keys", key), Map.of("type", "aes256-gcm96")), "create", key);
+        return key;
+    }
+
+    @Override
+    public void rotate(String key) {
+        ofExisting(service.post(path("keys", key) + "/rotate", Map.of()), "rotate", key);
+    }
+
+    @Override
+    public String destroy(String key) {
+        return absence(key)
+                .orElseGet(
+                        () -> {
+                            good(
+                                    service.post(
+                                            path("keys", key) + "/config",
+                                            Map.of("deletion_allowed", true)),
+                                    "destroy",
+                                    key);
+                            Answer deleted =
+                                    good(service.delete(path("keys", key)), "destroy", key);
+                            return absence(key).orElseThrow(() -> refused(deleted, "forget", key));
+                        });
+    }
+
+    private static String path(String action, String key) {
+        return action + "/" + WrappedKey.checkName(key);
+    }
+
+    private String field(Answer answer, String name, String key) {
+        JsonNode value = answer.body().path("data").path(name);
+        if (!value.isTextual() || value.asText().length() > 1024) {
+            throw refused(answer, "give a " + name + " for", key);
+        }
+        return value.asText();
+    }
+
+    /** For requests whose refusal does not say whether the key is missing. */
+    private Answer ofExisting(Answer answer, String verb, String key) {
+        Optional<String> absence = answer.isGood() ? Optional.empty() : absence(key);
+        if (absence.isPresent()) {
+            throw KeyBytes.wrongKey(absence.get());
+        }
+        return good(answer, verb, key);
+    }
+
+    private Answer good(Answer answer, String verb, String key) {
+        if (!answer.isGood()) {
+            throw refused(answer, verb, key);
+        }
+        return answer;
+    }
+
+    private String said(Answer answer, String key) {
+        return service + path("decrypt", key) + " answers: " + answer.words();
+    }
+
+    private MirachException refused(Answer answer, String verb, String key) {
+        return new MirachException(
+                        ErrorCode.KEY_UNAVAILABLE,
+                        "the key service "
+                                + service
+                                + " does not "
+                                + verb
+                                + " key "
+                                + key
+                                + ": "
+                                + answer.words())
+                .withRemedy(
+                        answer.status() == 403
+                                ? "use a token that is valid and has the policy of docs/keys.md"
+                                : "check that the service is unsealed, and has a transit engine at that path");
+    }
+}
