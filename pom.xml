@@ -38,6 +38,7 @@
     <jmh.version>1.37</jmh.version>
     <junit.version>5.13.4</junit.version>
     <aws.version>2.59.7</aws.version>
+    <zstd.version>1.5.7-28</zstd.version>
     <picocli.version>4.7.7</picocli.version>
     <jackson.version>2.23.0</jackson.version>
     <javalin.version>7.2.3</javalin.version>

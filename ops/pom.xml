@@ -277,6 +277,11 @@
                   </patternset>
                   <cutdirsmapper dirs="3"/>
                 </unzip>
+                <unzip dest="${mirach.home}/lib/native">
+                  <fileset dir="${mirach.home}/lib" includes="zstd-jni-*.jar"/>
+                  <patternset includes="linux/*/*.so"/>
+                  <regexpmapper from="^linux/([^/]+)/" to="libzstd-jni-\1.so"/>
+                </unzip>
               </target>
             </configuration>
           </execution>

@@ -41,6 +41,9 @@ final class TrimJars {
             boolean foreign =
                     name.matches("netty-.*-linux-.*")
                             && !name.endsWith(architecture + ".jar");
+            foreign |=
+                    name.startsWith("zstd-jni-")
+                            && !name.endsWith(System.getProperty("os.arch") + ".jar");
             if (!foreign && LEFT_OUT.stream().noneMatch(name::startsWith)) {
                 trim(jar, target.resolve(name), architecture);
             }
@@ -82,7 +85,7 @@ final class TrimJars {
             return false;
         }
         if (entry.endsWith(".so")) {
-            // RocksDB's and JNA's lie in lib/native, from where they are loaded.
+            // RocksDB's, zstd's and JNA's lie in lib/native, from where they are loaded.
             return entry.endsWith("_" + architecture + ".so");
         }
         if (entry.startsWith(BENCHMARKS)) {

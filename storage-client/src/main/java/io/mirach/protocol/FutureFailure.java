@@ -1,11 +1,21 @@
 package io.mirach.protocol;
 
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 
 /** What a future failed with, without the exceptions that futures wrap around it. */
 public final class FutureFailure {
     private FutureFailure() {}
+
+    /** Waits for the result; a failure is thrown as {@link #named} gives it. */
+    public static <T> T await(CompletableFuture<T> future) throws InterruptedException {
+        try {
+            return future.get();
+        } catch (ExecutionException e) {
+            throw named(e);
+        }
+    }
 
     public static Throwable cause(Throwable failure) {
         Throwable cause = failure;

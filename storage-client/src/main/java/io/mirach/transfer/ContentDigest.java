@@ -4,6 +4,7 @@ import io.mirach.model.Block;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.nio.ByteBuffer;
+import java.nio.LongBuffer;
 import java.security.DigestException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -19,14 +20,17 @@ import java.util.HexFormat;
  * sums of hashes can be steered by who chooses very many blocks (Wagner, A generalized birthday
  * problem, 2002). A tree of hashes cannot, but needs all leaves at hand. Not thread-safe.
  */
-final class ContentDigest {
-    private static final int LANES = 4;
+public final class ContentDigest {
+    /** So many numbers make the hash of a block. */
+    public static final int LANES = 4;
+
     private static final byte[] ZEROES = new byte[Block.BYTES];
 
     private final MessageDigest sha256;
     private final ByteBuffer number = ByteBuffer.allocate(Long.BYTES);
     private final byte[] hash = new byte[LANES * Long.BYTES];
     private final long[] sums;
+    private long grownBytes;
 
     private ContentDigest(long[] sums) {
         this.sums = sums;
@@ -38,12 +42,12 @@ final class ContentDigest {
     }
 
     /** Of a disk that is all zero. */
-    static ContentDigest ofNothing() {
+    public static ContentDigest ofNothing() {
         return new ContentDigest(new long[LANES]);
     }
 
     /** The inverse of {@link #toString}. */
-    static ContentDigest parse(String hex) {
+    public static ContentDigest parse(String hex) {
         try {
             byte[] bytes = HexFormat.of().parseHex(hex);
             if (bytes.length == LANES * Long.BYTES) {
@@ -72,6 +76,7 @@ final class ContentDigest {
             for (int i = 0; i < LANES; i++) {
                 sums[i] += lanes.getLong();
             }
+            grownBytes += Block.BYTES;
         }
     }
 
@@ -82,7 +87,40 @@ final class ContentDigest {
             for (int i = 0; i < LANES; i++) {
                 sums[i] -= lanes.getLong();
             }
+            grownBytes -= Block.BYTES;
         }
+    }
+
+    /** Blocks that were all zero hold this now. */
+    public void addAll(long offsetBytes, byte[] bytes, int from, int lengthBytes) {
+        for (int at = 0; at < lengthBytes; at += Block.BYTES) {
+            add(Block.indexOf(offsetBytes + at), bytes, from + at);
+        }
+    }
+
+    public void add(ContentDigest other) {
+        Arrays.setAll(sums, i -> sums[i] + other.sums[i]);
+    }
+
+    public void remove(ContentDigest other) {
+        Arrays.setAll(sums, i -> sums[i] - other.sums[i]);
+    }
+
+    /** Notes what a block that is not zero would add, for {@link #addHash}. */
+    public void putHash(long block, byte[] bytes, int from, LongBuffer into) {
+        into.put(hash(block, bytes, from).asLongBuffer());
+    }
+
+    /** Takes the next hash. */
+    public void addHash(LongBuffer hashes) {
+        for (int i = 0; i < LANES; i++) {
+            sums[i] += hashes.get();
+        }
+    }
+
+    /** Of the blocks that were added by their bytes and are not zero, less those removed so. */
+    public long grownBytes() {
+        return grownBytes;
     }
 
     private ByteBuffer hash(long block, byte[] bytes, int from) {

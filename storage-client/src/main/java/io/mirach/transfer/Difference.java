@@ -1,11 +1,9 @@
 package io.mirach.transfer;
 
-import static io.mirach.transfer.VolumeConnection.get;
+import static io.mirach.protocol.FutureFailure.await;
 
 import io.mirach.client.OpenSnapshot;
 import io.mirach.client.VolumeIo;
-import io.mirach.client.VolumeIo.Allocation;
-import io.mirach.client.VolumeIo.Changes;
 import io.mirach.model.Block;
 import io.mirach.model.BlockRange;
 import io.netty.buffer.ByteBuf;
@@ -13,10 +11,10 @@ import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Arrays;
-import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 
 /**
@@ -24,13 +22,17 @@ import java.util.function.LongConsumer;
  * reads that of both versions, and leaves out what is equal. Several requests are in flight; blocks
  * its caller. Confined to one thread.
  */
-final class Difference {
+public final class Difference {
     private static final int STEP_BYTES = BackupStream.MAX_RECORD_BYTES;
-    private static final int IN_FLIGHT = 8;
-    private static final int MAX_RUNS = 4_096;
+    private static final int MAX_STEPS = 32;
+
+    /** Of both versions together. */
+    private static final int MAX_BYTES_IN_FLIGHT = 8 << 20;
+
+    public static final BlockRange EVERYWHERE = new BlockRange(0, Long.MAX_VALUE);
 
     /** Takes what is different, ascending, in pieces of at most 1 MiB. */
-    interface Sink {
+    public interface Sink {
         /** The array is used again after the call. */
         void data(long offsetBytes, byte[] from, int start, int lengthBytes)
                 throws IOException, InterruptedException;
@@ -39,7 +41,7 @@ final class Difference {
     }
 
     /** For who wants the digest alone. */
-    static final Sink NOWHERE =
+    public static final Sink NOWHERE =
             new Sink() {
                 @Override
                 public void data(long offsetBytes, byte[] from, int start, int lengthBytes) {}
@@ -56,102 +58,130 @@ final class Difference {
 
     private final Optional<OpenSnapshot> from;
     private final VolumeIo to;
-    private final ContentDigest digest;
+    private final Optional<ContentDigest> digest;
     private final Sink sink;
-    private final LongConsumer progress;
+    private final LongConsumer stepped;
     private final Queue<Step> steps = new ArrayDeque<>();
-    private final byte[] before = new byte[STEP_BYTES];
-    private final byte[] after = new byte[STEP_BYTES];
-    private long readBytes;
+    private byte[] before = new byte[0];
+    private byte[] after = new byte[0];
+    private int bytesInFlight;
 
     /**
-     * @param from empty: nothing but zeroes
-     * @param digest of {@code from}
-     * @param progress told how many bytes were compared
+     * @param digest empty for a copy, which leaves nothing out
      */
     private Difference(
             Optional<OpenSnapshot> from,
             VolumeIo to,
-            ContentDigest digest,
+            Optional<ContentDigest> digest,
             Sink sink,
-            LongConsumer progress) {
+            LongConsumer stepped) {
         this.from = from;
         this.to = to;
         this.digest = digest;
         this.sink = sink;
-        this.progress = progress;
+        this.stepped = stepped;
     }
 
-    /** Gives all differences to the sink; the digest becomes that of {@code to}. */
-    static void walk(
+    /**
+     * Gives all differences to the sink.
+     *
+     * @param from empty: nothing but zeroes
+     * @param digest of {@code from}; becomes that of {@code to}
+     * @param progress told how many bytes were compared so far
+     */
+    public static void walk(
             Optional<OpenSnapshot> from,
             VolumeIo to,
             ContentDigest digest,
             Sink sink,
             LongConsumer progress)
             throws IOException, InterruptedException {
-        Difference difference = new Difference(from, to, digest, sink, progress);
+        AtomicLong compared = new AtomicLong();
+        walk(
+                from,
+                to,
+                EVERYWHERE,
+                digest,
+                sink,
+                bytes -> progress.accept(compared.addAndGet(bytes)));
+    }
+
+    /**
+     * The same within a range.
+     *
+     * @param stepped told the length of each step that was compared
+     */
+    public static void walk(
+            Optional<OpenSnapshot> from,
+            VolumeIo to,
+            BlockRange within,
+            ContentDigest digest,
+            Sink sink,
+            LongConsumer stepped)
+            throws IOException, InterruptedException {
+        Difference difference = new Difference(from, to, Optional.of(digest), sink, stepped);
+        difference.compare(Runs.changed(from, to, within));
+        // What lay behind the new end is gone, without a record.
+        long cut = Math.max(within.firstBlock(), Block.indexOf(to.sizeBytes()));
+        if (from.isPresent() && cut < within.endBlock()) {
+            difference.compare(
+                    Runs.allocated(from.get(), new BlockRange(cut, within.endBlock() - cut)));
+        }
+    }
+
+    /** Gives all these blocks to the sink, as data or as zeroes. */
+    public static void copy(VolumeIo version, Runs runs, Sink sink, LongConsumer stepped)
+            throws IOException, InterruptedException {
+        new Difference(Optional.empty(), version, Optional.empty(), sink, stepped).compare(runs);
+    }
+
+    /** Of these blocks alone. */
+    public static ContentDigest digest(VolumeIo version, Runs runs, LongConsumer stepped)
+            throws IOException, InterruptedException {
+        ContentDigest digest = ContentDigest.ofNothing();
+        new Difference(Optional.empty(), version, Optional.of(digest), NOWHERE, stepped)
+                .compare(runs);
+        return digest;
+    }
+
+    private void compare(Runs runs) throws IOException, InterruptedException {
         try {
-            difference.walk();
-        } finally {
-            difference.dropSteps();
-        }
-    }
-
-    private void walk() throws IOException, InterruptedException {
-        long offset = 0;
-        while (offset < to.sizeBytes()) {
-            long length = to.sizeBytes() - offset;
-            List<BlockRange> runs;
-            long covered;
-            if (from.isPresent()) {
-                Changes told = get(to.changes(from.get().id(), offset, length, MAX_RUNS));
-                runs = told.changed();
-                covered = told.coveredEndBlock();
-            } else {
-                Allocation told = get(to.allocation(offset, length, MAX_RUNS));
-                runs = told.allocated();
-                covered = told.coveredEndBlock();
+            for (BlockRange run = runs.next(); run != null; run = runs.next()) {
+                long end = run.endBlock() * Block.BYTES;
+                for (long offset = run.firstBlock() * Block.BYTES;
+                        offset < end;
+                        offset += STEP_BYTES) {
+                    begin(offset, (int) Math.min(STEP_BYTES, end - offset));
+                }
             }
-            for (BlockRange run : runs) {
-                compare(run, false);
-            }
-            offset = Math.min(to.sizeBytes(), covered * Block.BYTES);
-        }
-        forgetCutEnd();
-        while (!steps.isEmpty()) {
-            finish(steps.remove());
-        }
-    }
-
-    /** What lay behind the new end is gone, without a record. */
-    private void forgetCutEnd() throws IOException, InterruptedException {
-        long offset = to.sizeBytes();
-        while (from.isPresent() && offset < from.get().sizeBytes()) {
-            long length = from.get().sizeBytes() - offset;
-            Allocation told = get(from.get().allocation(offset, length, MAX_RUNS));
-            for (BlockRange run : told.allocated()) {
-                compare(run, true);
-            }
-            offset = told.coveredEndBlock() * Block.BYTES;
-        }
-    }
-
-    private void compare(BlockRange run, boolean cutOff) throws IOException, InterruptedException {
-        long end = run.endBlock() * Block.BYTES;
-        for (long offset = run.firstBlock() * Block.BYTES; offset < end; ) {
-            int length = (int) Math.min(STEP_BYTES, end - offset);
-            if (steps.size() == IN_FLIGHT) {
+            while (!steps.isEmpty()) {
                 finish(steps.remove());
             }
-            steps.add(
-                    new Step(
-                            offset,
-                            length,
-                            read(from, offset, length),
-                            read(cutOff ? Optional.empty() : Optional.of(to), offset, length)));
-            offset += length;
+        } finally {
+            dropSteps();
         }
+    }
+
+    private void begin(long offset, int length) throws IOException, InterruptedException {
+        if (Thread.interrupted()) {
+            throw new InterruptedException();
+        }
+        int versions = from.isPresent() ? 2 : 1;
+        while (steps.size() == MAX_STEPS
+                || (bytesInFlight + length) * versions > MAX_BYTES_IN_FLIGHT) {
+            finish(steps.remove());
+        }
+        if (after.length < length) {
+            before = new byte[Math.min(STEP_BYTES, 2 * length)];
+            after = new byte[before.length];
+        }
+        bytesInFlight += length;
+        steps.add(
+                new Step(
+                        offset,
+                        length,
+                        read(from, offset, length),
+                        read(Optional.of(to), offset, length)));
     }
 
     /** Less than was asked for where the version ends. */
@@ -165,7 +195,13 @@ final class Difference {
 
     private static void take(CompletableFuture<ByteBuf> read, byte[] into, int length)
             throws InterruptedException {
-        ByteBuf bytes = get(read);
+        ByteBuf bytes;
+        try {
+            bytes = await(read);
+        } catch (InterruptedException e) {
+            read.thenAccept(ByteBuf::release);
+            throw e;
+        }
         try {
             int there = bytes.readableBytes();
             bytes.readBytes(into, 0, there);
@@ -177,7 +213,9 @@ final class Difference {
 
     private void finish(Step step) throws IOException, InterruptedException {
         try {
-            take(step.before(), before, step.lengthBytes());
+            if (from.isPresent()) {
+                take(step.before(), before, step.lengthBytes());
+            }
         } catch (RuntimeException | InterruptedException e) {
             step.after().thenAccept(ByteBuf::release);
             throw e;
@@ -188,10 +226,10 @@ final class Difference {
             int start = at;
             Kind kind = kindAt(at);
             while (at < step.lengthBytes() && kindAt(at) == kind) {
-                if (kind != Kind.SAME) {
+                if (kind != Kind.SAME && digest.isPresent()) {
                     long block = (step.offsetBytes() + at) / Block.BYTES;
-                    digest.remove(block, before, at);
-                    digest.add(block, after, at);
+                    digest.get().remove(block, before, at);
+                    digest.get().add(block, after, at);
                 }
                 at += Block.BYTES;
             }
@@ -201,8 +239,8 @@ final class Difference {
                 sink.zeroes(step.offsetBytes() + start, at - start);
             }
         }
-        readBytes += step.lengthBytes();
-        progress.accept(readBytes);
+        bytesInFlight -= step.lengthBytes();
+        stepped.accept(step.lengthBytes());
     }
 
     private enum Kind {
@@ -213,7 +251,7 @@ final class Difference {
 
     private Kind kindAt(int at) {
         int end = at + Block.BYTES;
-        if (Arrays.equals(before, at, end, after, at, end)) {
+        if (digest.isPresent() && Arrays.equals(before, at, end, after, at, end)) {
             return Kind.SAME;
         }
         return ContentDigest.isZero(after, at) ? Kind.ZEROES : Kind.DATA;

@@ -92,6 +92,9 @@ class PackagesIT {
                 libraries.add(name);
             }
         }
+        assertThat(libraries)
+                .filteredOn(l -> l.contains("zstd"))
+                .containsExactly("libzstd-jni-" + System.getProperty("os.arch") + ".so");
         boolean arm = System.getProperty("os.arch").equals("aarch64");
         assertThat(libraries)
                 .filteredOn(l -> l.contains("rocksdbjni"))

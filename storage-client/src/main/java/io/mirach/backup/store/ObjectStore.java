@@ -22,7 +22,8 @@ public interface ObjectStore extends AutoCloseable {
 
     /**
      * Empty if there is no such object. If it is hidden, or the reader refuses it with
-     * BACKUP_DAMAGED, older versions are tried; if none is sound, that refusal is thrown.
+     * BACKUP_DAMAGED, older versions are tried; if none is sound, that refusal is thrown. The
+     * reader owns the array, and may change it.
      */
     <T> Optional<T> get(String name, Function<byte[], T> reader);
 

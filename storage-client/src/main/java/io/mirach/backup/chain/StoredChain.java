@@ -1,0 +1,262 @@
+package io.mirach.backup.chain;
+
+import io.mirach.backup.format.ChainKey;
+import io.mirach.backup.format.ChainNames;
+import io.mirach.backup.format.KeyObject;
+import io.mirach.backup.format.Part;
+import io.mirach.backup.format.Sealed;
+import io.mirach.backup.key.KeyWrapper;
+import io.mirach.backup.store.ObjectStore;
+import io.mirach.model.BlockRange;
+import io.mirach.model.backup.Backup;
+import io.mirach.model.backup.BackupId;
+import io.mirach.model.backup.Manifest;
+import io.mirach.model.backup.Piece;
+import io.mirach.model.backup.WrappedKey;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+
+/** The objects of one chain in a store, with the key that opens them. Thread-safe. */
+public final class StoredChain {
+    /** A chain that was begun by promoting a standby, which held that backup of this one. */
+    public record Successor(UUID chain, long ofNumber) {}
+
+    final ObjectStore store;
+    final ChainNames names;
+    final ChainKey key;
+
+    /** Makes no request. */
+    public StoredChain(ObjectStore store, UUID id, byte[] key) {
+        this.store = store;
+        this.names = new ChainNames(id);
+        this.key = new ChainKey(key);
+    }
+
+    /** By the newest of its wrapped keys that unwraps. If none does, it fails as the newest did. */
+    public static StoredChain open(ObjectStore store, UUID id, KeyWrapper wrapper) {
+        ChainNames names = new ChainNames(id);
+        List<Long> numbers = numbersIn(store, names.keys());
+        MirachException failure = null;
+        for (int i = numbers.size() - 1; i >= 0; i--) {
+            String name = names.key(numbers.get(i));
+            try {
+                Optional<byte[]> key =
+                        anyVersion(store, name, bytes -> unwrap(name, bytes, wrapper));
+                if (key.isPresent()) {
+                    return new StoredChain(store, id, key.get());
+                }
+            } catch (MirachException e) {
+                if (e.code() == ErrorCode.STORE_FAILED) {
+                    throw e;
+                }
+                failure = failure == null ? e : failure;
+            }
+        }
+        if (failure != null) {
+            throw failure;
+        }
+        throw numbers(store, id).isEmpty()
+                ? new MirachException(ErrorCode.NO_SUCH_BACKUP, "the store has no chain " + id)
+                : Sealed.damaged(names.key(1), "is missing");
+    }
+
+    private static byte[] unwrap(String name, byte[] bytes, KeyWrapper wrapper) {
+        KeyObject found = KeyObject.parse(name, bytes);
+        byte[] key = wrapper.unwrap(found.wrapped());
+        if (!found.equals(KeyObject.of(name, found.wrapped(), new ChainKey(key)))) {
+            throw Sealed.damaged(name, "was changed, or written with another name");
+        }
+        return key;
+    }
+
+    /**
+     * Tries older versions whatever the reader has against a newer one: else an object that claims
+     * an unknown format or key would hide a locked one. Fails as the oldest version did.
+     */
+    private static <T> Optional<T> anyVersion(
+            ObjectStore store, String name, Function<byte[], T> reader) {
+        AtomicReference<MirachException> refusal = new AtomicReference<>();
+        try {
+            return store.get(
+                    name,
+                    bytes -> {
+                        try {
+                            return reader.apply(bytes);
+                        } catch (MirachException e) {
+                            refusal.set(e);
+                            throw new MirachException(
+                                    ErrorCode.BACKUP_DAMAGED, name + " was refused", e);
+                        }
+                    });
+        } catch (MirachException e) {
+            throw e.code() == ErrorCode.BACKUP_DAMAGED
+                    ? Objects.requireNonNullElse(refusal.get(), e)
+                    : e;
+        }
+    }
+
+    /** In the order of their text. */
+    public static List<UUID> all(ObjectStore store) {
+        return store.folders().stream()
+                .sorted()
+                .flatMap(name -> ChainNames.chainOf(name).stream())
+                .toList();
+    }
+
+    /** Of its manifests, ascending. */
+    public static List<Long> numbers(ObjectStore store, UUID id) {
+        return numbersIn(store, new ChainNames(id).manifests());
+    }
+
+    private static List<Long> numbersIn(ObjectStore store, String folder) {
+        return store.list(folder).stream()
+                .flatMapToLong(
+                        name ->
+                                ChainNames.numberOf(name).stream()
+                                        .filter(number -> name.equals(folder + "/" + number)))
+                .sorted()
+                .boxed()
+                .toList();
+    }
+
+    /** False if locks left something. A backup whose manifest is left can still be restored. */
+    public static boolean remove(ObjectStore store, UUID id) {
+        ChainNames names = new ChainNames(id);
+        for (String folder :
+                List.of(
+                        names.manifests(),
+                        names.garbage(),
+                        names.successors(),
+                        names.parts(),
+                        names.keys())) {
+            boolean gone = true;
+            for (String name : store.list(folder)) {
+                gone &= store.delete(name);
+            }
+            if (!gone) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    public UUID id() {
+        return names.chain();
+    }
+
+    /** Fails with NO_SUCH_BACKUP if it is absent. */
+    public Manifest manifest(long number) {
+        return json(names.manifest(number), Manifest.class)
+                .orElseThrow(
+                        () ->
+                                new MirachException(
+                                        ErrorCode.NO_SUCH_BACKUP,
+                                        "chain " + id() + " has no backup " + number));
+    }
+
+    public void publish(Manifest manifest) {
+        Backup backup = manifest.backup();
+        if (!backup.id().chain().equals(id())) {
+            throw new IllegalArgumentException(backup.id() + " is not of chain " + id());
+        }
+        putJson(names.manifest(backup.id().number()), manifest, backup.lockedUntilMs());
+    }
+
+    /** False if it is locked. */
+    public boolean unpublish(long number) {
+        return store.delete(names.manifest(number));
+    }
+
+    /** Unless it is there and sound. */
+    public void putKey(int number, WrappedKey wrapped) {
+        String name = names.key(number);
+        byte[] bytes = KeyObject.of(name, wrapped, key).bytes();
+        if (!ifSound(() -> store.get(name, found -> Arrays.equals(found, bytes)).orElse(false))
+                .orElse(false)) {
+            store.put(name, bytes, bytes.length, 0);
+        }
+    }
+
+    /** Locks its wrapped keys and {@code store.json}. */
+    public void lockKeys(long untilMs) {
+        store.list(names.keys()).forEach(name -> store.lock(name, untilMs));
+        store.lock(ChainNames.STORE, untilMs);
+    }
+
+    /** The mark's name says all, since its reader may not have this chain's key. */
+    public void markSuccessorOf(BackupId origin) {
+        String folder = new ChainNames(origin.chain()).successors();
+        store.put(folder + "/" + origin.number() + "-" + id(), new byte[] {'\n'}, 1, 0);
+    }
+
+    /** Of several, the one that began with the newest backup. */
+    public Optional<Successor> successor() {
+        List<Successor> found = new ArrayList<>();
+        for (String name : store.list(names.successors())) {
+            String rest = name.substring(name.indexOf('-', name.lastIndexOf('/')) + 1);
+            OptionalLong number = ChainNames.numberOf(name);
+            if (number.isPresent()) {
+                ChainNames.chainOf(rest)
+                        .ifPresent(chain -> found.add(new Successor(chain, number.getAsLong())));
+            }
+        }
+        return found.stream()
+                .max(Comparator.comparingLong(Successor::ofNumber).thenComparing(Successor::chain));
+    }
+
+    <T> Optional<T> json(String name, Class<T> type) {
+        return anyVersion(store, name, bytes -> Sealed.open(key, name, bytes).json(type));
+    }
+
+    void putJson(String name, Object value, long lockedUntilMs) {
+        byte[] bytes = Sealed.ofJson(key, name, value);
+        store.put(name, bytes, bytes.length, lockedUntilMs);
+    }
+
+    /** Only within {@link Pace#withPart}. */
+    Part part(Backup backup, int region, Piece piece, int index) {
+        String name = names.part(region, piece, index);
+        return anyVersion(
+                        store,
+                        name,
+                        bytes -> new Part(Sealed.open(key, name, bytes), blocksOf(backup, region)))
+                .orElseThrow(
+                        () ->
+                                Sealed.damaged(
+                                        name,
+                                        "is missing: it was lost, or its backup has expired"));
+    }
+
+    /** Of a region, up to the volume's end. */
+    static BlockRange blocksOf(Backup backup, int region) {
+        long regionBytes = backup.terms().regionBytes();
+        long offset = region * regionBytes;
+        return BlockRange.covering(
+                offset, Math.min(regionBytes, backup.volume().sizeBytes() - offset));
+    }
+
+    /**
+     * Empty if an object is missing or damaged. A chain keeps its format, so another version within
+     * it is damage too. A store that fails says nothing about its objects: that is thrown.
+     */
+    static <T> Optional<T> ifSound(Blocking<T> read) {
+        try {
+            return Optional.of(Blocking.call(read));
+        } catch (MirachException e) {
+            return switch (e.code()) {
+                case BACKUP_DAMAGED, UNSUPPORTED_VERSION, NO_SUCH_BACKUP -> Optional.empty();
+                default -> throw e;
+            };
+        }
+    }
+}
