@@ -16,6 +16,8 @@ public record SnapshotSchedule(List<Rule> rules) {
     public static final int MAX_SNAPSHOTS = 480;
 
     public static final long MIN_EVERY_MS = 5_000;
+    // The times of two leaders differ by less.
+    private static final long SKEW_MS = 10_000;
     private static final long MAX_KEEP_MS = 3660L * 24 * 3600 * 1000;
     private static final DateTimeFormatter NAME =
             DateTimeFormatter.ofPattern("uuuu-MM-dd't'HH.mm.ss'z'").withZone(ZoneOffset.UTC);
@@ -38,6 +40,13 @@ public record SnapshotSchedule(List<Rule> rules) {
         /** The period that a moment falls into. */
         public long periodOf(long atMs) {
             return Math.floorDiv(atMs, everyMs);
+        }
+
+        /**
+         * After one that was taken then. An earlier period begins too, if the time was set back.
+         */
+        public boolean beginsPeriod(long lastMs, long atMs) {
+            return periodOf(atMs) != periodOf(lastMs) && (atMs > lastMs || lastMs - atMs > SKEW_MS);
         }
 
         /** How many snapshots are there for this at a time. */

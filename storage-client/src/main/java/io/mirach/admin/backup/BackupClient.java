@@ -1,6 +1,6 @@
 package io.mirach.admin.backup;
 
-import static io.mirach.admin.backup.BackupPaths.of;
+import static io.mirach.admin.backup.BackupPaths.filled;
 
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminCalls;
@@ -28,15 +28,15 @@ public final class BackupClient {
 
     /** Forgets it and its chains, and deletes nothing there. */
     public void removeStore(String store) {
-        calls.call(AdminCall.delete(of(BackupPaths.STORE, store)));
+        calls.call(AdminCall.delete(filled(BackupPaths.STORE, store)));
     }
 
     public List<StoredChainView> storedChains(String store) {
-        return calls.all(of(BackupPaths.STORED_CHAINS, store), StoredChainView.class);
+        return calls.all(filled(BackupPaths.STORED_CHAINS, store), StoredChainView.class);
     }
 
     public List<BackupView> storedBackups(String store, UUID chain) {
-        return calls.all(of(BackupPaths.STORED_BACKUPS, store, chain), BackupView.class);
+        return calls.all(filled(BackupPaths.STORED_BACKUPS, store, chain), BackupView.class);
     }
 
     public List<ChainView> schedule(BackupScheduleRequest request) {
@@ -46,7 +46,7 @@ public final class BackupClient {
 
     /** Ends a chain; its backups stay. */
     public void unschedule(UUID chain) {
-        calls.call(AdminCall.delete(of(BackupPaths.CHAIN_SCHEDULE, chain)));
+        calls.call(AdminCall.delete(filled(BackupPaths.CHAIN_SCHEDULE, chain)));
     }
 
     public List<ChainView> chains() {
@@ -54,38 +54,38 @@ public final class BackupClient {
     }
 
     public ChainView chain(UUID chain) {
-        return calls.one(AdminCall.get(of(BackupPaths.CHAIN, chain)), ChainView.class);
+        return calls.one(AdminCall.get(filled(BackupPaths.CHAIN, chain)), ChainView.class);
     }
 
     /** Of one that has ended. */
     public void removeChain(UUID chain) {
-        calls.call(AdminCall.delete(of(BackupPaths.CHAIN, chain)));
+        calls.call(AdminCall.delete(filled(BackupPaths.CHAIN, chain)));
     }
 
     /** The oldest first. */
     public List<BackupView> backups(UUID chain) {
-        return calls.all(of(BackupPaths.BACKUPS, chain), BackupView.class);
+        return calls.all(filled(BackupPaths.BACKUPS, chain), BackupView.class);
     }
 
     /** Orders one of the chain's schedule. It gets a number above the answer's last one. */
     public ChainView backUp(UUID chain) {
-        return calls.one(AdminCall.post(of(BackupPaths.BACKUPS, chain)), ChainView.class);
+        return calls.one(AdminCall.post(filled(BackupPaths.BACKUPS, chain)), ChainView.class);
     }
 
     public void remove(BackupId backup) {
-        calls.call(AdminCall.delete(of(BackupPaths.BACKUP, backup.chain(), backup.number())));
+        calls.call(AdminCall.delete(filled(BackupPaths.BACKUP, backup.chain(), backup.number())));
     }
 
     /** It is done when the backup has another time of verification. */
     public ChainView verify(BackupId backup) {
         return calls.one(
-                AdminCall.post(of(BackupPaths.VERIFY, backup.chain(), backup.number())),
+                AdminCall.post(filled(BackupPaths.VERIFY, backup.chain(), backup.number())),
                 ChainView.class);
     }
 
     /** It is done when the chain has no upkeep. */
     public ChainView sweep(UUID chain) {
-        return calls.one(AdminCall.post(of(BackupPaths.SWEEP, chain)), ChainView.class);
+        return calls.one(AdminCall.post(filled(BackupPaths.SWEEP, chain)), ChainView.class);
     }
 
     public BackupSummaryView summary() {
@@ -101,7 +101,7 @@ public final class BackupClient {
     }
 
     public RestoreView restore(long id) {
-        return calls.one(AdminCall.get(of(BackupPaths.RESTORE, id)), RestoreView.class);
+        return calls.one(AdminCall.get(filled(BackupPaths.RESTORE, id)), RestoreView.class);
     }
 
     public List<RestoreView> restores() {
@@ -110,7 +110,7 @@ public final class BackupClient {
 
     /** Deletes its volume, unless it is done. */
     public void cancelRestore(long id) {
-        calls.call(AdminCall.delete(of(BackupPaths.RESTORE, id)));
+        calls.call(AdminCall.delete(filled(BackupPaths.RESTORE, id)));
     }
 
     public StandbyView createStandby(StandbyRequest request) {
@@ -123,24 +123,24 @@ public final class BackupClient {
 
     public PromotionView promote(long standby, PromoteRequest request) {
         return calls.one(
-                AdminCall.post(of(BackupPaths.PROMOTE, standby), request), PromotionView.class);
+                AdminCall.post(filled(BackupPaths.PROMOTE, standby), request), PromotionView.class);
     }
 
     /**
      * Its volumes become ordinary ones without backups. Those that hold nothing whole are deleted.
      */
     public void stopStandby(long standby) {
-        calls.call(AdminCall.delete(of(BackupPaths.STANDBY, standby)));
+        calls.call(AdminCall.delete(filled(BackupPaths.STANDBY, standby)));
     }
 
     /** With the other volumes of its schedules. It is done when no chain is backing up. */
     public List<ChainView> demote(String volume) {
         return List.of(
-                calls.one(AdminCall.post(of(BackupPaths.DEMOTION, volume)), ChainView[].class));
+                calls.one(AdminCall.post(filled(BackupPaths.DEMOTION, volume)), ChainView[].class));
     }
 
     public void undoDemotion(String volume) {
-        calls.call(AdminCall.delete(of(BackupPaths.DEMOTION, volume)));
+        calls.call(AdminCall.delete(filled(BackupPaths.DEMOTION, volume)));
     }
 
     public List<KeyView> keys() {
@@ -153,14 +153,15 @@ public final class BackupClient {
 
     public KeyView checkKey(String key, KeyCheckRequest request) {
         return calls.one(
-                AdminCall.repeatablePost(of(BackupPaths.KEY_CHECK, key), request), KeyView.class);
+                AdminCall.repeatablePost(filled(BackupPaths.KEY_CHECK, key), request),
+                KeyView.class);
     }
 
     /**
      * The key has a new version. Once that is checked, the keys of its chains are wrapped again.
      */
     public KeyView rotateKey(String key) {
-        return calls.one(AdminCall.post(of(BackupPaths.KEY_ROTATE, key)), KeyView.class);
+        return calls.one(AdminCall.post(filled(BackupPaths.KEY_ROTATE, key)), KeyView.class);
     }
 
     public List<ErasureView> erasures() {
@@ -174,13 +175,13 @@ public final class BackupClient {
 
     public ErasureCertificateView certify(long erasure, DestroyedKeysRequest request) {
         return calls.one(
-                AdminCall.repeatablePost(of(BackupPaths.ERASURE_CERTIFICATE, erasure), request),
+                AdminCall.repeatablePost(filled(BackupPaths.ERASURE_CERTIFICATE, erasure), request),
                 ErasureCertificateView.class);
     }
 
     public ErasureCertificateView certificate(long erasure) {
         return calls.one(
-                AdminCall.get(of(BackupPaths.ERASURE_CERTIFICATE, erasure)),
+                AdminCall.get(filled(BackupPaths.ERASURE_CERTIFICATE, erasure)),
                 ErasureCertificateView.class);
     }
 }

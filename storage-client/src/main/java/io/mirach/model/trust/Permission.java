@@ -90,7 +90,9 @@ public enum Permission {
             PROJECT_USER,
             PROJECT_ADMIN,
             PLATFORM,
-            AUDITOR);
+            AUDITOR),
+    SEE_ERASURES("look at erasures", VIEWER, OPERATOR, ADMIN, AUDITOR, LOCAL, ANYONE),
+    RUN_BACKUPS("work on backups", GATEWAY, ANYONE);
 
     private final String deed;
     // A bit for each role, by its ordinal: looked up once per request.

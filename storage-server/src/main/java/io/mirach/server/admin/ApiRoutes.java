@@ -32,6 +32,7 @@ final class ApiRoutes {
         ApiRoutes routes = new ApiRoutes(new ArrayList<>(), "Cluster");
         VolumeRoutes.add(routes.about("Volumes"));
         SnapshotRoutes.add(routes.about("Snapshots"));
+        BackupRoutes.add(routes.about("Backups"));
         OwnRoutes.add(routes);
         ClusterRoutes.add(routes);
         DiskRoutes.add(routes.about("Disks"));

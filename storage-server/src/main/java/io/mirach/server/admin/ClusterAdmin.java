@@ -9,6 +9,10 @@ import io.mirach.server.admin.access.AuditAdmin;
 import io.mirach.server.admin.access.ClosingAdmin;
 import io.mirach.server.admin.access.GrantAdmin;
 import io.mirach.server.admin.access.ProjectAdmin;
+import io.mirach.server.admin.backup.BackupDesk;
+import io.mirach.server.admin.backup.ChainAdmin;
+import io.mirach.server.admin.backup.FollowerAdmin;
+import io.mirach.server.admin.backup.KeyAdmin;
 import io.mirach.server.admin.gateway.AccessAdmin;
 import io.mirach.server.admin.gateway.GatewayAdmin;
 import io.mirach.server.admin.gateway.HostAdmin;
@@ -29,6 +33,7 @@ import io.mirach.server.admin.volume.TrashAdmin;
 import io.mirach.server.admin.volume.VolumeAdmin;
 import io.mirach.server.admin.watch.RecentCounts;
 import io.mirach.server.admin.watch.WatchAdmin;
+import io.mirach.server.backup.Dispatch;
 import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.cluster.BlockQueries;
 import io.mirach.server.cluster.ClusterMap;
@@ -81,6 +86,7 @@ public final class ClusterAdmin {
     private final MetaLeader leader;
     private final Map<String, CompletableFuture<Void>> creationsUnderWay;
     private final RecentCounts counts;
+    private final Dispatch dispatch;
 
     public ClusterAdmin(Parts parts) {
         this(
@@ -94,23 +100,27 @@ public final class ClusterAdmin {
                         parts.clock(),
                         parts.connections()),
                 new ConcurrentHashMap<>(),
-                new RecentCounts(() -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime())));
+                new RecentCounts(() -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime())),
+                new Dispatch(parts.meta(), parts.map(), parts.clock()));
     }
 
     private ClusterAdmin(
             Parts parts,
             MetaLeader leader,
             Map<String, CompletableFuture<Void>> creationsUnderWay,
-            RecentCounts counts) {
+            RecentCounts counts,
+            Dispatch dispatch) {
         this.parts = parts;
         this.leader = leader;
         this.creationsUnderWay = creationsUnderWay;
         this.counts = counts;
+        this.dispatch = dispatch;
     }
 
     /** See {@link MetaLeader#as}. */
     ClusterAdmin as(Caller caller, String action) {
-        return new ClusterAdmin(parts, leader.as(caller, action), creationsUnderWay, counts);
+        return new ClusterAdmin(
+                parts, leader.as(caller, action), creationsUnderWay, counts, dispatch);
     }
 
     /** The cluster as this node knows it. */
@@ -218,6 +228,22 @@ public final class ClusterAdmin {
     AccessAdmin accessAdmin() {
         return new AccessAdmin(
                 leader, gatewayAdmin(), parts.service(), parts.observations(), parts.terms());
+    }
+
+    BackupDesk backupDesk() {
+        return new BackupDesk(leader, dispatch);
+    }
+
+    ChainAdmin chainAdmin() {
+        return new ChainAdmin(backupDesk());
+    }
+
+    FollowerAdmin followerAdmin() {
+        return new FollowerAdmin(backupDesk(), volumeAdmin()::slotsOfNewVolume);
+    }
+
+    KeyAdmin keyAdmin() {
+        return new KeyAdmin(backupDesk());
     }
 
     ProjectAdmin projectAdmin() {

@@ -85,6 +85,10 @@ public final class MetaGroup {
         begunTerm = term;
     }
 
+    public long begunTerm() {
+        return begunTerm;
+    }
+
     /**
      * Whether it has {@link #begun} in the current term. That needs no lease, unlike {@link
      * #ready}.

@@ -29,7 +29,8 @@ public record CheckedOrder(Caller caller, AuditEvent event, int kept, MetaComman
 
     @Override
     public MetaTransition apply(MetaState state, ClusterImage image) {
-        MetaTransition done = Rights.apply(caller, change, state, image);
+        MetaTransition done =
+                BackupEdit.held(change, state, Rights.apply(caller, change, state, image));
         return new MetaTransition(
                 AuditEvents.append(done.next(), AuditEvents.of(event, state, done), kept),
                 done.reply());

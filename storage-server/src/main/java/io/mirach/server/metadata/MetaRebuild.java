@@ -12,6 +12,7 @@ import io.mirach.model.VolumeAccess;
 import io.mirach.model.trust.AuditEvent;
 import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Trust;
+import io.mirach.server.metadata.backup.Holds;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -44,7 +45,10 @@ public record MetaRebuild(
      * @param newAuthority for a survivor that has missed that the cluster was secured
      */
     public MetaState applyTo(MetaState last, Supplier<Authority> newAuthority) {
-        MetaState old = last.image().map(image -> OpenOrders.takenBack(last, image)).orElse(last);
+        MetaState old =
+                last.image()
+                        .map(image -> withNewChains(OpenOrders.takenBack(last, image)))
+                        .orElse(last);
         long floor = MetaGeneration.of(metaGroupId);
         MetaState.Counters drawn = old.counters();
         long admission = Math.max(floor, drawn.nextAdmission());
@@ -87,6 +91,12 @@ public record MetaRebuild(
                                         List.of(order),
                                         AuditLog.KEPT))
                 .orElse(next);
+    }
+
+    private MetaState withNewChains(MetaState state) {
+        BackupEdit edit = new BackupEdit(state);
+        Holds.afterMetaRecovery(edit, MetaGeneration.of(metaGroupId), order.timeMs(), metaGroupId);
+        return edit.done(0).next();
     }
 
     private ClusterImage placed(ClusterImage own, long floor) {

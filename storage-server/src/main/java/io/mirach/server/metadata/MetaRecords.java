@@ -21,6 +21,7 @@ import io.mirach.protocol.Json;
 import io.mirach.protocol.cluster.ClusterDelta;
 import io.mirach.protocol.cluster.VolumeDelta;
 import io.mirach.raft.NewerFormatException;
+import io.mirach.server.metadata.backup.Backups;
 import io.mirach.server.store.MetaStore;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -50,7 +51,7 @@ import java.util.stream.Stream;
  * recovery  finding/VOLUME-ID  after a recovery of the meta group
  * </pre>
  *
- * Values are JSON. {@link SecurityRecords} has further ones.
+ * Values are JSON. {@link SecurityRecords} and {@link BackupRecords} have further ones.
  */
 final class MetaRecords {
     private static final int FORMAT = 2;
@@ -86,7 +87,10 @@ final class MetaRecords {
         }
 
         /** Of a table whose records are {@code KIND/KEY}. */
-        <V> void between(String kind, Map<String, V> from, Map<String, V> to) {
+        <K, V> void between(String kind, Map<K, V> from, Map<K, V> to) {
+            if (from.equals(to)) {
+                return;
+            }
             to.forEach(
                     (key, value) -> {
                         if (!value.equals(from.get(key))) {
@@ -124,6 +128,7 @@ final class MetaRecords {
                             recovery.findings());
         }
         SecurityRecords.between(from, to, new Changes(puts, deletes));
+        BackupRecords.between(from.backups(), to.backups(), new Changes(puts, deletes));
         if (to.image().isPresent()) {
             ClusterImage image = to.image().get();
             ClusterImage base = from.image().orElseGet(() -> emptyLike(image));
@@ -270,10 +275,16 @@ final class MetaRecords {
 
         private final Map<String, String> findings = new HashMap<>();
         private final SecurityRecords security = new SecurityRecords();
+        private Backups backups = Backups.NONE;
 
         void add(String key, byte[] value) {
             String[] parts = key.split("/", 3);
             if (security.add(parts, value)) {
+                return;
+            }
+            Optional<Backups> more = BackupRecords.with(backups, parts[0], value);
+            if (more.isPresent()) {
+                backups = more.get();
                 return;
             }
             switch (parts[0]) {
@@ -363,7 +374,8 @@ final class MetaRecords {
                     security.security(),
                     security.audit(),
                     Optional.ofNullable(heads.get(RECOVERY))
-                            .map(value -> read(value, MetaRecovery.class).with(findings)));
+                            .map(value -> read(value, MetaRecovery.class).with(findings)),
+                    backups);
         }
     }
 

@@ -3,6 +3,7 @@ package io.mirach.server.metadata;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.trust.Role;
+import io.mirach.server.metadata.backup.Backups;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
@@ -26,7 +27,8 @@ public record MetaState(
         Map<String, Receipt> receipts,
         Optional<Security> security,
         AuditLog audit,
-        Optional<MetaRecovery> recovery) {
+        Optional<MetaRecovery> recovery,
+        Backups backups) {
     /**
      * Ids are drawn from here and never used again.
      *
@@ -68,19 +70,33 @@ public record MetaState(
             Counters counters,
             ClusterLevel level,
             Map<String, Receipt> receipts) {
-        this(image, counters, level, receipts, Optional.empty(), AuditLog.EMPTY, Optional.empty());
+        this(
+                image,
+                counters,
+                level,
+                receipts,
+                Optional.empty(),
+                AuditLog.EMPTY,
+                Optional.empty(),
+                Backups.NONE);
     }
 
     MetaState with(MetaRecovery next) {
-        return new MetaState(image, counters, level, receipts, security, audit, Optional.of(next));
+        return new MetaState(
+                image, counters, level, receipts, security, audit, Optional.of(next), backups);
+    }
+
+    MetaState with(Backups next) {
+        return new MetaState(image, counters, level, receipts, security, audit, recovery, next);
     }
 
     MetaState with(Security next) {
-        return new MetaState(image, counters, level, receipts, Optional.of(next), audit, recovery);
+        return new MetaState(
+                image, counters, level, receipts, Optional.of(next), audit, recovery, backups);
     }
 
     MetaState with(AuditLog next) {
-        return new MetaState(image, counters, level, receipts, security, next, recovery);
+        return new MetaState(image, counters, level, receipts, security, next, recovery, backups);
     }
 
     /** A node or gateway that leaves the map loses its key. */
@@ -90,15 +106,22 @@ public record MetaState(
 
     MetaState with(ClusterImage next, Counters nextCounters) {
         return new MetaState(
-                Optional.of(next), nextCounters, level, receipts, security, audit, recovery);
+                Optional.of(next),
+                nextCounters,
+                level,
+                receipts,
+                security,
+                audit,
+                recovery,
+                backups);
     }
 
     MetaState with(ClusterLevel next) {
-        return new MetaState(image, counters, next, receipts, security, audit, recovery);
+        return new MetaState(image, counters, next, receipts, security, audit, recovery, backups);
     }
 
     MetaState with(Map<String, Receipt> next) {
-        return new MetaState(image, counters, level, next, security, audit, recovery);
+        return new MetaState(image, counters, level, next, security, audit, recovery, backups);
     }
 
     MetaState withoutReceipt(Receipt.Kind kind, long id) {

@@ -18,7 +18,7 @@ public record MetaTransition(MetaState next, MetaReply reply) {
         if (image.isEmpty()) {
             return refuse(state, ErrorCode.NOT_INITIALISED, "the cluster is not formed yet");
         }
-        return command.apply(state, image.get());
+        return BackupEdit.held(command, state, command.apply(state, image.get()));
     }
 
     static MetaTransition to(

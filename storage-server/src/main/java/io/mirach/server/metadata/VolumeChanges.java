@@ -5,6 +5,7 @@ import io.mirach.model.IoLimits;
 import io.mirach.model.LayerId;
 import io.mirach.model.Lifecycle;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Protection;
 import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
@@ -13,6 +14,7 @@ import io.mirach.model.VolumeName;
 import io.mirach.protocol.ErrorCode;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /** Changes of volumes. Pure. */
@@ -139,7 +141,7 @@ final class VolumeChanges {
         if (volume == null) {
             return noSuchVolume(state, id);
         }
-        long snapshots = volume.snapshots().stream().filter(Snapshot::visible).count();
+        long snapshots = snapshotsOfUsers(state, volume);
         if (volume.state() != Volume.State.DELETING && snapshots > 0) {
             return hasSnapshots(state, volume, snapshots);
         }
@@ -178,7 +180,7 @@ final class VolumeChanges {
             Volume volume,
             VolumeCommand.TrashVolume command,
             boolean deferred) {
-        long snapshots = volume.snapshots().stream().filter(Snapshot::visible).count();
+        long snapshots = snapshotsOfUsers(state, volume);
         return inUse(state, image, volume)
                 .or(
                         () ->
@@ -192,6 +194,18 @@ final class VolumeChanges {
                                 snapshots > 0 && !command.withSnapshots()
                                         ? Optional.of(hasSnapshots(state, volume, snapshots))
                                         : keptSnapshot(state, volume, command.atMs()));
+    }
+
+    /** Those of backups go with the volume, unless somebody has protected them. */
+    private static long snapshotsOfUsers(MetaState state, Volume volume) {
+        Set<Long> held = state.backups().held(volume.id());
+        return volume.snapshots().stream()
+                .filter(Snapshot::visible)
+                .filter(
+                        each ->
+                                !held.contains(each.id())
+                                        || !each.protection().equals(Protection.NONE))
+                .count();
     }
 
     private static MetaTransition hasSnapshots(MetaState state, Volume volume, long count) {

@@ -17,8 +17,6 @@ import java.util.Set;
  * @param delete those that no rule wants any longer, the oldest first
  */
 public record SchedulePlan(boolean take, List<Snapshot> delete) {
-    // The times of two leaders differ by less.
-    private static final long SKEW_MS = 10_000;
 
     public SchedulePlan {
         delete = List.copyOf(delete);
@@ -55,14 +53,8 @@ public record SchedulePlan(boolean take, List<Snapshot> delete) {
                 take, oldestFirst.stream().filter(s -> !wanted.contains(s.id())).toList());
     }
 
-    /** An earlier period begins, too, if the time was set back. */
     private static boolean beginsPeriod(
             SnapshotSchedule.Rule rule, Deque<Snapshot> firsts, long atMs) {
-        if (firsts.isEmpty()) {
-            return true;
-        }
-        long lastMs = firsts.getFirst().createdAtMs();
-        return rule.periodOf(atMs) != rule.periodOf(lastMs)
-                && (atMs > lastMs || lastMs - atMs > SKEW_MS);
+        return firsts.isEmpty() || rule.beginsPeriod(firsts.getFirst().createdAtMs(), atMs);
     }
 }

@@ -8,6 +8,7 @@ import io.mirach.server.admin.http.Parameter;
 import io.mirach.server.admin.http.Route;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.regex.Pattern;
 
 /** Describes what a route reads of path, query and headers. */
@@ -61,6 +62,11 @@ final class Parameters {
             case "verify" -> path(name, long.class, "From the answer that began the comparison.");
             case "access" ->
                     path(name, String.class, "`user`, `node`, `gateway`, `client` or `id`.");
+            case "stores" -> path(name, String.class, "The backup store's name.");
+            case "chains" -> path(name, UUID.class, "The chain's id.");
+            case "backups" -> path(name, long.class, "The backup's number.");
+            case "keys" -> path(name, String.class, "The wrapping key's name.");
+            case "restores", "standbys", "erasures" -> path(name, long.class, "Its id.");
             case "kind" -> path(name, String.class, "A name of that kind, or an id.");
             default -> throw new IllegalArgumentException("no text for what follows /" + before);
         };

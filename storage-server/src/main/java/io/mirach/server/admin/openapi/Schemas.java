@@ -64,6 +64,10 @@ final class Schemas {
         if (type.isMapLikeType()) {
             return typed("object").set("additionalProperties", of(type.getContentType()));
         }
+        if (raw.isInterface() && raw.isSealed()) {
+            // Only backup workers are sent these.
+            return typed("object");
+        }
         return raw.isRecord() || raw.isEnum() ? reference(raw) : scalar(raw);
     }
 

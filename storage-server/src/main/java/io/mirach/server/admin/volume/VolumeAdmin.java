@@ -9,6 +9,7 @@ import io.mirach.admin.VolumeView;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.IoLimitsChange;
+import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeLabels;
@@ -100,12 +101,16 @@ public final class VolumeAdmin {
                 request.name(),
                 request.sizeBytes(),
                 request.extentBytes(),
-                SlotAssignment.forNewVolume(
-                        before, group -> observations.unledMs(group.raftGroupId())),
+                slotsOfNewVolume(),
                 clock.millis(),
                 request.strictReads(),
                 inOwnProject(request.labels()),
                 request.limits());
+    }
+
+    public List<PlacementGroupId> slotsOfNewVolume() {
+        return SlotAssignment.forNewVolume(
+                leader.wholeImage(), group -> observations.unledMs(group.raftGroupId()));
     }
 
     void requireRightTo(Optional<IoLimitsChange> limits) {

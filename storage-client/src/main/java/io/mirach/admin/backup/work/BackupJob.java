@@ -1,0 +1,126 @@
+package io.mirach.admin.backup.work;
+
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.mirach.model.VolumeId;
+import io.mirach.model.backup.Backup;
+import io.mirach.model.backup.BackupId;
+import io.mirach.model.backup.BackupStore;
+import io.mirach.model.backup.ChainKey;
+import io.mirach.model.backup.HeldBackup;
+import io.mirach.model.backup.Region;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+
+/** Work for a backup worker. Each may be repeated, and may go on when another worker has it. */
+@JsonTypeInfo(use = JsonTypeInfo.Id.SIMPLE_NAME, property = "kind")
+@JsonSubTypes({
+    @JsonSubTypes.Type(BackupJob.BackUp.class),
+    @JsonSubTypes.Type(BackupJob.Follow.class),
+    @JsonSubTypes.Type(BackupJob.Upkeep.class),
+    @JsonSubTypes.Type(BackupJob.TryStore.class),
+    @JsonSubTypes.Type(BackupJob.ListChains.class),
+    @JsonSubTypes.Type(BackupJob.ListBackups.class),
+    @JsonSubTypes.Type(BackupJob.Find.class),
+    @JsonSubTypes.Type(BackupJob.WrapSample.class),
+    @JsonSubTypes.Type(BackupJob.MissKey.class)
+})
+public sealed interface BackupJob {
+    /**
+     * @param complete whether only the manifests are left to write
+     */
+    record BackUp(
+            BackupStore store, long schedule, long attempt, boolean complete, List<Source> sources)
+            implements BackupJob {}
+
+    /**
+     * @param key empty until the chain has one
+     * @param rotation of the wrapping key
+     * @param base the previous backup; empty: all is written whole
+     * @param rewrite regions to write whole
+     * @param uploaded by earlier attempts
+     */
+    record Source(
+            Backup backup,
+            VolumeId volume,
+            long snapshot,
+            Optional<ChainKey> key,
+            int rotation,
+            Optional<HeldBackup> base,
+            List<Integer> rewrite,
+            List<Region> uploaded) {}
+
+    /**
+     * Restores volumes, or has a standby catch up.
+     *
+     * @param attempt the last one
+     */
+    record Follow(
+            BackupStore store, long follower, long attempt, boolean standby, List<Target> targets)
+            implements BackupJob {}
+
+    /**
+     * @param backup the one to restore; for a standby, the oldest that will do
+     * @param checked whether the volume holds that one
+     */
+    record Target(VolumeId volume, BackupId backup, boolean checked, Optional<HeldBackup> base) {}
+
+    /** What is done for a chain beside its backups, the most urgent first. */
+    enum Chore {
+        REMOVE,
+        /** The number is the wrapping key's rotation. */
+        WRAP_AGAIN,
+        /** The backups are those that have expired. */
+        UNPUBLISH,
+        /** The number is the backup's. */
+        VERIFY,
+        /** The number counts the days. */
+        VERIFY_SHARE,
+        /** The number counts the sweeps. */
+        SWEEP
+    }
+
+    /**
+     * @param backups those that are kept
+     * @param settled up to this number, no backup is under way
+     */
+    record Upkeep(
+            BackupStore store,
+            UUID chain,
+            Optional<ChainKey> key,
+            Chore chore,
+            long number,
+            List<Long> backups,
+            long settled)
+            implements BackupJob {}
+
+    /**
+     * Answered with a {@link BackupStore}.
+     *
+     * @param known the id that it must have
+     */
+    record TryStore(String name, String address, Optional<UUID> known) implements BackupJob {}
+
+    /** Answered with {@link StoredChainView}s. */
+    record ListChains(BackupStore store, Optional<UUID> after, int limit) implements BackupJob {}
+
+    /** Answered with {@link BackupView}s. */
+    record ListBackups(BackupStore store, UUID chain) implements BackupJob {}
+
+    /** Answered with a {@link Backup}. */
+    record Find(
+            BackupStore store,
+            String source,
+            Optional<Long> atMs,
+            Optional<Long> number,
+            Set<UUID> excluded)
+            implements BackupJob {}
+
+    /** Answered with a {@link WrappedKey}. */
+    record WrapSample(String key) implements BackupJob {}
+
+    /** Answered with what the key's holder says. Fails if that still has the key. */
+    record MissKey(String key) implements BackupJob {}
+}

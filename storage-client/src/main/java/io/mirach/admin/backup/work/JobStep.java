@@ -1,0 +1,86 @@
+package io.mirach.admin.backup.work;
+
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.mirach.model.Epoch;
+import io.mirach.model.backup.Backup;
+import io.mirach.model.backup.ChainKey;
+import io.mirach.model.backup.Problem;
+import io.mirach.model.backup.Region;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * What a worker has done, as the meta group logs it. One of an older attempt is refused with
+ * FENCED.
+ */
+@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "step")
+@JsonSubTypes({
+    @JsonSubTypes.Type(value = JobStep.Wrapped.class, name = "wrapped"),
+    @JsonSubTypes.Type(value = JobStep.Uploaded.class, name = "uploaded"),
+    @JsonSubTypes.Type(value = JobStep.Complete.class, name = "complete"),
+    @JsonSubTypes.Type(value = JobStep.Published.class, name = "published"),
+    @JsonSubTypes.Type(value = JobStep.Abandoned.class, name = "abandoned"),
+    @JsonSubTypes.Type(value = JobStep.ChoreDone.class, name = "chore-done"),
+    @JsonSubTypes.Type(value = JobStep.Claimed.class, name = "claimed"),
+    @JsonSubTypes.Type(value = JobStep.Applied.class, name = "applied"),
+    @JsonSubTypes.Type(value = JobStep.Unrestorable.class, name = "unrestorable")
+})
+public sealed interface JobStep {
+    /** A chain's first key is logged before it is stored, and only one is ever accepted. */
+    record Wrapped(UUID chain, ChainKey key) implements JobStep {}
+
+    record Uploaded(long schedule, long attempt, UUID chain, List<Region> regions)
+            implements JobStep {}
+
+    /** From here on the manifests are decided. */
+    record Complete(long schedule, long attempt) implements JobStep {}
+
+    /**
+     * @param manifests in the order of the job's sources
+     */
+    record Published(long schedule, long attempt, List<Written> manifests) implements JobStep {}
+
+    record Written(String digest, long dataBytes, long addedBytes, Optional<Successor> successor) {}
+
+    /** The chain of a standby that was promoted while it held the backup of that number. */
+    record Successor(UUID chain, long ofNumber) {}
+
+    /**
+     * @param unsound the chain whose previous backup cannot be built on
+     */
+    record Abandoned(long schedule, long attempt, Optional<UUID> unsound) implements JobStep {}
+
+    /**
+     * @param number as in the job; of a removal, 1 if nothing is left
+     * @param backups those that were unpublished, or found damaged
+     * @param regions those that are damaged in the newest backup
+     * @param settled as in the job
+     */
+    record ChoreDone(
+            UUID chain,
+            BackupJob.Chore chore,
+            long number,
+            List<Long> backups,
+            List<Integer> regions,
+            long settled)
+            implements JobStep {}
+
+    /**
+     * Begins the next attempt: the volumes grow to these sizes, and only this owner may attach
+     * them.
+     */
+    record Claimed(long follower, long attempt, String ownerProofSha256, List<Long> sizesBytes)
+            implements JobStep {}
+
+    /**
+     * @param copies in the order of the job's targets
+     */
+    record Applied(long follower, long attempt, List<Copy> copies) implements JobStep {}
+
+    /** Under this epoch, a volume was brought to a backup and checked. */
+    record Copy(Backup backup, String digest, Epoch epoch) {}
+
+    record Unrestorable(long follower, long attempt, Problem problem) implements JobStep {}
+}

@@ -1,0 +1,28 @@
+package io.mirach.admin.backup.work;
+
+import io.mirach.model.backup.Problem;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import java.util.stream.Stream;
+
+/** Failures as workers tell them, and back. */
+public final class Problems {
+    private Problems() {}
+
+    public static Problem of(MirachException failure) {
+        return new Problem(
+                failure.code().name(), String.valueOf(failure.getMessage()), failure.remedy());
+    }
+
+    public static MirachException thrown(Problem problem) {
+        ErrorCode code =
+                Stream.of(ErrorCode.values())
+                        .filter(
+                                known ->
+                                        known != ErrorCode.OK
+                                                && known.name().equals(problem.code()))
+                        .findFirst()
+                        .orElse(ErrorCode.INTERNAL);
+        return new MirachException(code, problem.message()).withRemedy(problem.remedy());
+    }
+}

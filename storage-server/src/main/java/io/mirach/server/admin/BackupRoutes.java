@@ -1,0 +1,389 @@
+package io.mirach.server.admin;
+
+import static io.mirach.server.admin.http.HttpMessages.body;
+
+import io.javalin.http.Context;
+import io.mirach.admin.backup.AddKeyRequest;
+import io.mirach.admin.backup.AddStoreRequest;
+import io.mirach.admin.backup.BackupPaths;
+import io.mirach.admin.backup.BackupRestoreRequest;
+import io.mirach.admin.backup.BackupScheduleRequest;
+import io.mirach.admin.backup.BackupSummaryView;
+import io.mirach.admin.backup.BackupView;
+import io.mirach.admin.backup.ChainView;
+import io.mirach.admin.backup.DestroyedKeysRequest;
+import io.mirach.admin.backup.ErasureCertificateView;
+import io.mirach.admin.backup.ErasureRequest;
+import io.mirach.admin.backup.ErasureView;
+import io.mirach.admin.backup.KeyCheckRequest;
+import io.mirach.admin.backup.KeyView;
+import io.mirach.admin.backup.PromoteRequest;
+import io.mirach.admin.backup.PromotionView;
+import io.mirach.admin.backup.RestoreView;
+import io.mirach.admin.backup.StandbyRequest;
+import io.mirach.admin.backup.StandbyView;
+import io.mirach.admin.backup.StoredChainView;
+import io.mirach.admin.backup.UnprotectedView;
+import io.mirach.admin.backup.work.JobReport;
+import io.mirach.admin.backup.work.WorkRequest;
+import io.mirach.admin.backup.work.WorkView;
+import io.mirach.model.backup.BackupId;
+import io.mirach.model.backup.BackupStore;
+import io.mirach.model.trust.Permission;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import io.mirach.server.admin.backup.BackupReports;
+import io.mirach.server.admin.http.Paging;
+import io.mirach.server.admin.http.Parameter;
+import io.mirach.server.admin.http.Query;
+import io.mirach.server.admin.volume.NamedVolume;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
+
+/** The admin API's routes about backups, standbys and their keys. */
+final class BackupRoutes {
+    private BackupRoutes() {}
+
+    static void add(ApiRoutes routes) {
+        addStores(routes);
+        addSchedules(routes);
+        addChains(routes);
+        addRestores(routes);
+        addStandbys(routes);
+        addKeys(routes);
+        addErasures(routes);
+        addWork(routes.betweenNodes());
+    }
+
+    private static void addStores(ApiRoutes routes) {
+        routes.get(BackupPaths.STORES, Permission.OBSERVE)
+                .named("listBackupStores", "List the backup stores")
+                .paged()
+                .lists(
+                        BackupStore.class,
+                        (admin, request) ->
+                                Paging.byName(
+                                        request,
+                                        admin.backupDesk().reports().stores(),
+                                        BackupStore::name));
+        routes.post(BackupPaths.STORES, Permission.ADMINISTER)
+                .named("addBackupStore", "Try a backup store, and add it")
+                .body(AddStoreRequest.class)
+                .answers(
+                        BackupStore.class,
+                        (admin, request) ->
+                                admin.chainAdmin().addStore(body(request, AddStoreRequest.class)));
+        routes.delete(BackupPaths.STORE, Permission.ADMINISTER)
+                .named("removeBackupStore", "Forget a backup store and its chains")
+                .does(
+                        (admin, request) ->
+                                admin.chainAdmin().removeStore(request.pathParam("name")));
+        routes.get(BackupPaths.STORED_CHAINS, Permission.MAINTAIN)
+                .named("listStoredChains", "List the chains of all clusters in a store")
+                .paged()
+                .lists(StoredChainView.class, (admin, request) -> storedChains(admin, request));
+        routes.get(BackupPaths.STORED_BACKUPS, Permission.MAINTAIN)
+                .named("listStoredBackups", "List a chain's backups as its store has them")
+                .paged()
+                .lists(
+                        BackupView.class,
+                        (admin, request) ->
+                                byNumber(
+                                        request,
+                                        admin.chainAdmin()
+                                                .storedBackups(
+                                                        request.pathParam("name"), chain(request)),
+                                        BackupView::number));
+    }
+
+    private static void addSchedules(ApiRoutes routes) {
+        routes.post(BackupPaths.SCHEDULES, Permission.MAINTAIN)
+                .named("scheduleBackups", "Back volumes up together, on a schedule")
+                .body(BackupScheduleRequest.class)
+                .lists(
+                        ChainView.class,
+                        (admin, request) ->
+                                admin.chainAdmin()
+                                        .schedule(body(request, BackupScheduleRequest.class)));
+        routes.delete(BackupPaths.CHAIN_SCHEDULE, Permission.MAINTAIN)
+                .named("endChain", "End a chain, and keep its backups")
+                .does((admin, request) -> admin.chainAdmin().unschedule(chain(request)));
+        routes.post(BackupPaths.BACKUPS, Permission.MAINTAIN)
+                .named("backUp", "Order a backup of a chain's schedule now")
+                .answers(
+                        ChainView.class,
+                        (admin, request) -> admin.chainAdmin().backUp(chain(request)));
+        routes.get(BackupPaths.SUMMARY, Permission.SEE_VOLUMES)
+                .named("getBackupSummary", "Count the volumes with and without backups")
+                .answers(
+                        BackupSummaryView.class,
+                        (admin, request) -> admin.backupDesk().reports().summary());
+        routes.get(BackupPaths.UNPROTECTED, Permission.SEE_VOLUMES)
+                .named("listVolumesWithoutBackups", "List the volumes that have no backups")
+                .paged()
+                .lists(
+                        UnprotectedView.class,
+                        (admin, request) ->
+                                Paging.byName(
+                                        request,
+                                        admin.backupDesk().reports().unprotected().toList(),
+                                        UnprotectedView::volume));
+    }
+
+    private static void addChains(ApiRoutes routes) {
+        routes.get(BackupPaths.CHAINS, Permission.SEE_VOLUMES)
+                .named("listChains", "List this cluster's chains of backups")
+                .paged()
+                .lists(
+                        ChainView.class,
+                        (admin, request) ->
+                                Paging.byName(
+                                        request,
+                                        admin.backupDesk().reports().chains(),
+                                        BackupReports::placeOf));
+        routes.get(BackupPaths.CHAIN, Permission.SEE_VOLUMES)
+                .named("getChain", "Show a chain")
+                .answers(
+                        ChainView.class,
+                        (admin, request) -> admin.backupDesk().reports().chain(chain(request)));
+        routes.delete(BackupPaths.CHAIN, Permission.ADMINISTER)
+                .named("removeChain", "Delete a chain that has ended")
+                .does((admin, request) -> admin.chainAdmin().remove(chain(request)));
+        routes.post(BackupPaths.SWEEP, Permission.ADMINISTER)
+                .named("sweepChain", "Order a chain's next sweep now")
+                .answers(
+                        ChainView.class,
+                        (admin, request) -> admin.chainAdmin().sweep(chain(request)));
+        routes.get(BackupPaths.BACKUPS, Permission.SEE_VOLUMES)
+                .named("listBackups", "List a chain's backups")
+                .paged()
+                .lists(
+                        BackupView.class,
+                        (admin, request) ->
+                                byNumber(
+                                        request,
+                                        admin.backupDesk().reports().backupsOf(chain(request)),
+                                        BackupView::number));
+        routes.delete(BackupPaths.BACKUP, Permission.ADMINISTER)
+                .named("removeBackup", "Delete a backup")
+                .does((admin, request) -> admin.chainAdmin().remove(backup(request)));
+        routes.post(BackupPaths.VERIFY, Permission.MAINTAIN)
+                .named("verifyBackup", "Have a backup read whole")
+                .answers(
+                        ChainView.class,
+                        (admin, request) -> admin.chainAdmin().verify(backup(request)));
+    }
+
+    private static void addRestores(ApiRoutes routes) {
+        routes.get(BackupPaths.RESTORES, Permission.SEE_VOLUMES)
+                .named("listRestores", "List the restores")
+                .paged()
+                .lists(
+                        RestoreView.class,
+                        (admin, request) ->
+                                byNumber(
+                                        request,
+                                        admin.backupDesk().reports().restores().stream(),
+                                        RestoreView::id));
+        routes.post(BackupPaths.RESTORES, Permission.CHANGE_VOLUMES)
+                .named("restoreBackup", "Make a new volume of a backup")
+                .body(BackupRestoreRequest.class)
+                .answers(
+                        RestoreView.class,
+                        (admin, request) ->
+                                admin.followerAdmin()
+                                        .restore(body(request, BackupRestoreRequest.class)));
+        routes.get(BackupPaths.RESTORE, Permission.SEE_VOLUMES)
+                .named("getRestore", "Show a restore")
+                .answers(
+                        RestoreView.class,
+                        (admin, request) ->
+                                admin.backupDesk().reports().restore(number(request, "id")));
+        routes.delete(BackupPaths.RESTORE, Permission.CHANGE_VOLUMES)
+                .named("cancelRestore", "Cancel a restore, and delete its volume")
+                .does(
+                        (admin, request) ->
+                                admin.followerAdmin().cancelRestore(number(request, "id")));
+    }
+
+    private static void addStandbys(ApiRoutes routes) {
+        routes.get(BackupPaths.STANDBYS, Permission.SEE_VOLUMES)
+                .named("listStandbys", "List the standbys")
+                .paged()
+                .lists(
+                        StandbyView.class,
+                        (admin, request) ->
+                                byNumber(
+                                        request,
+                                        admin.backupDesk().reports().standbys().stream(),
+                                        StandbyView::id));
+        routes.post(BackupPaths.STANDBYS, Permission.MAINTAIN)
+                .named("createStandby", "Have volumes follow another cluster's backups")
+                .body(StandbyRequest.class)
+                .answers(
+                        StandbyView.class,
+                        (admin, request) ->
+                                admin.followerAdmin()
+                                        .createStandby(body(request, StandbyRequest.class)));
+        routes.post(BackupPaths.PROMOTE, Permission.MAINTAIN)
+                .named("promoteStandby", "Open a standby's volumes, with chains of their own")
+                .body(PromoteRequest.class)
+                .destroys()
+                .answers(
+                        PromotionView.class,
+                        (admin, request) ->
+                                admin.followerAdmin()
+                                        .promote(
+                                                number(request, "id"),
+                                                body(request, PromoteRequest.class)));
+        routes.delete(BackupPaths.STANDBY, Permission.MAINTAIN)
+                .named("stopStandby", "Open a standby's volumes without chains")
+                .does((admin, request) -> admin.followerAdmin().stopStandby(number(request, "id")));
+        routes.post(BackupPaths.DEMOTION, Permission.MAINTAIN)
+                .named("demoteVolume", "Close a volume, and order its last backup")
+                .lists(
+                        ChainView.class,
+                        (admin, request) ->
+                                admin.chainAdmin().demote(NamedVolume.of(request), true));
+        routes.delete(BackupPaths.DEMOTION, Permission.MAINTAIN)
+                .named("undoDemotion", "Open a demoted volume again")
+                .does(
+                        (admin, request) ->
+                                admin.chainAdmin().demote(NamedVolume.of(request), false));
+    }
+
+    private static void addKeys(ApiRoutes routes) {
+        routes.get(BackupPaths.KEYS, Permission.OBSERVE)
+                .named("listBackupKeys", "List the wrapping keys")
+                .paged()
+                .lists(
+                        KeyView.class,
+                        (admin, request) ->
+                                Paging.byName(
+                                        request,
+                                        admin.backupDesk().reports().keys(),
+                                        KeyView::name));
+        routes.post(BackupPaths.KEYS, Permission.ADMINISTER)
+                .named("addBackupKey", "Name a wrapping key")
+                .body(AddKeyRequest.class)
+                .answers(
+                        KeyView.class,
+                        (admin, request) ->
+                                admin.keyAdmin().add(body(request, AddKeyRequest.class)));
+        routes.post(BackupPaths.KEY_CHECK, Permission.ADMINISTER)
+                .named("checkBackupKey", "Show that a copy of a key works")
+                .body(KeyCheckRequest.class)
+                .answers(
+                        KeyView.class,
+                        (admin, request) ->
+                                admin.keyAdmin()
+                                        .check(
+                                                request.pathParam("name"),
+                                                body(request, KeyCheckRequest.class)));
+        routes.post(BackupPaths.KEY_ROTATE, Permission.ADMINISTER)
+                .named("rotateBackupKey", "Say that a key has a new version")
+                .answers(
+                        KeyView.class,
+                        (admin, request) -> admin.keyAdmin().rotate(request.pathParam("name")));
+    }
+
+    private static void addErasures(ApiRoutes routes) {
+        routes.get(BackupPaths.ERASURES, Permission.SEE_ERASURES)
+                .named("listErasures", "List the erasures")
+                .paged()
+                .lists(
+                        ErasureView.class,
+                        (admin, request) ->
+                                byNumber(
+                                        request,
+                                        admin.backupDesk().reports().erasures(),
+                                        ErasureView::id));
+        routes.post(BackupPaths.ERASURES, Permission.ADMINISTER)
+                .named("orderErasure", "End the backups of a volume or project for good")
+                .body(ErasureRequest.class)
+                .destroys()
+                .answers(
+                        ErasureView.class,
+                        (admin, request) ->
+                                admin.keyAdmin().orderErasure(body(request, ErasureRequest.class)));
+        routes.post(BackupPaths.ERASURE_CERTIFICATE, Permission.ADMINISTER)
+                .named("certifyErasure", "Check that the keys are gone, and attest it")
+                .body(DestroyedKeysRequest.class)
+                .answers(
+                        ErasureCertificateView.class,
+                        (admin, request) ->
+                                admin.keyAdmin()
+                                        .certify(
+                                                number(request, "id"),
+                                                body(request, DestroyedKeysRequest.class)));
+        routes.get(BackupPaths.ERASURE_CERTIFICATE, Permission.SEE_ERASURES)
+                .named("getErasureCertificate", "Get the certificate of an erasure")
+                .answers(
+                        ErasureCertificateView.class,
+                        (admin, request) -> admin.keyAdmin().certificate(number(request, "id")));
+    }
+
+    private static void addWork(ApiRoutes routes) {
+        routes.post(BackupPaths.WORK, Permission.RUN_BACKUPS)
+                .named("getBackupWork", "Give a backup worker its jobs")
+                .body(WorkRequest.class)
+                .answers(
+                        WorkView.class,
+                        (admin, request) ->
+                                admin.backupDesk().work(body(request, WorkRequest.class)));
+        routes.post(BackupPaths.REPORTS, Permission.RUN_BACKUPS)
+                .named("reportBackupWork", "Take a backup worker's report")
+                .body(JobReport.class)
+                .does(
+                        (admin, request) ->
+                                admin.backupDesk().report(body(request, JobReport.class)));
+    }
+
+    private static List<StoredChainView> storedChains(ClusterAdmin admin, Context request) {
+        Optional<UUID> after =
+                Query.of(request)
+                        .text(Parameter.AFTER)
+                        .filter(text -> !text.isEmpty())
+                        .map(cursor -> chain(cursor.split(":", 2)[0]));
+        return new Paging(request)
+                .of(
+                        admin.chainAdmin().storedChains(request.pathParam("name"), after),
+                        chain -> new Paging.Cursor(chain.id().toString(), 0))
+                .toList();
+    }
+
+    private static <T> List<T> byNumber(
+            Context request, Stream<T> ascending, ToLongFunction<T> number) {
+        return new Paging(request)
+                .of(ascending, each -> new Paging.Cursor("", number.applyAsLong(each)))
+                .toList();
+    }
+
+    private static BackupId backup(Context request) {
+        return new BackupId(chain(request), number(request, "number"));
+    }
+
+    private static UUID chain(Context request) {
+        return chain(request.pathParam("chain"));
+    }
+
+    private static UUID chain(String text) {
+        try {
+            return UUID.fromString(text);
+        } catch (IllegalArgumentException e) {
+            throw new MirachException(ErrorCode.INVALID_ARGUMENT, "a chain's id is a UUID", e);
+        }
+    }
+
+    private static long number(Context request, String parameter) {
+        String text = request.pathParam(parameter);
+        if (!text.matches("\\d{1,18}")) {
+            throw new MirachException(
+                    ErrorCode.INVALID_ARGUMENT, "the " + parameter + " must be a number");
+        }
+        return Long.parseLong(text);
+    }
+}

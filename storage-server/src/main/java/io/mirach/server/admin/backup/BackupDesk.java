@@ -1,0 +1,173 @@
+package io.mirach.server.admin.backup;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import io.mirach.admin.backup.work.BackupJob;
+import io.mirach.admin.backup.work.JobId;
+import io.mirach.admin.backup.work.JobReport;
+import io.mirach.admin.backup.work.WorkRequest;
+import io.mirach.admin.backup.work.WorkView;
+import io.mirach.model.ClusterLevel;
+import io.mirach.model.Volume;
+import io.mirach.model.trust.Caller;
+import io.mirach.model.trust.Role;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.Json;
+import io.mirach.protocol.MirachException;
+import io.mirach.server.admin.http.Exchange;
+import io.mirach.server.admin.leader.MetaLeader;
+import io.mirach.server.backup.Dispatch;
+import io.mirach.server.backup.Workers;
+import io.mirach.server.metadata.BackupCommand;
+import io.mirach.server.metadata.backup.BackupChange;
+import io.mirach.server.metadata.backup.Backups;
+import io.mirach.server.time.AgreedTime;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** What the parts of this package share, for one request. */
+public final class BackupDesk {
+    // Below the time for which nodes and the CLI wait for an answer.
+    private static final long QUESTION_MS = 60_000;
+    private static final long POLL_MS = 1_000;
+    private static final long IDLE_POLL_MS = 5_000;
+
+    private final MetaLeader leader;
+    private final Dispatch dispatch;
+
+    public BackupDesk(MetaLeader leader, Dispatch dispatch) {
+        this.leader = leader;
+        this.dispatch = dispatch;
+    }
+
+    /** Waits a moment if there is nothing to do. */
+    public WorkView work(WorkRequest request) {
+        requireWorker(request.worker());
+        Exchange.endWithCaller();
+        List<JobId> cancelled = dispatch.heard(request);
+        long endNanos =
+                System.nanoTime()
+                        + TimeUnit.MILLISECONDS.toNanos(
+                                backups().stores().isEmpty() ? IDLE_POLL_MS : POLL_MS);
+        while (true) {
+            long leftMs = TimeUnit.NANOSECONDS.toMillis(endNanos - System.nanoTime());
+            CompletableFuture<?> news = dispatch.news(Math.max(1, leftMs));
+            List<WorkView.Given> jobs =
+                    MetaLeader.join(dispatch.jobs(request.worker()), MetaLeader.CHANGE_TIMEOUT_MS);
+            if (!jobs.isEmpty() || !cancelled.isEmpty() || leftMs <= 0) {
+                return new WorkView(jobs, cancelled);
+            }
+            MetaLeader.join(news, MetaLeader.CHANGE_TIMEOUT_MS);
+        }
+    }
+
+    public void report(JobReport report) {
+        requireWorker(report.worker());
+        MetaLeader.join(dispatch.report(report), MetaLeader.CHANGE_TIMEOUT_MS);
+    }
+
+    private void requireWorker(String name) {
+        leader.requireLevel(ClusterLevel.BACKUPS, "a backup worker");
+        Caller caller = leader.caller();
+        if (caller.role() != Role.ANYONE
+                && leader.security()
+                        .trust()
+                        .ofKey(caller.digest())
+                        .filter(grant -> grant.runsBackups() && grant.name().equals(name))
+                        .isEmpty()) {
+            throw new MirachException(
+                            ErrorCode.FORBIDDEN,
+                            caller.described() + " is not the backup worker '" + name + "'")
+                    .withRemedy("add it with 'mirach gateway add --backups'");
+        }
+    }
+
+    /** As this caller may see them. */
+    public BackupReports reports() {
+        leader.awaitReady();
+        return reportsAsKnown();
+    }
+
+    /** The same without waiting for a new leader to catch up. */
+    public BackupReports reportsAsKnown() {
+        return new BackupReports(dispatch.plan(), workers(), leader.caller().tenant());
+    }
+
+    MetaLeader leader() {
+        return leader;
+    }
+
+    Workers workers() {
+        return dispatch.workers();
+    }
+
+    AgreedTime time() {
+        return dispatch.plan().time();
+    }
+
+    Backups backups() {
+        leader.awaitReady();
+        return leader.state().backups();
+    }
+
+    Volume volume(String name) {
+        return leader.readyImage()
+                .volumeNamed(name)
+                .orElseThrow(
+                        () ->
+                                new MirachException(
+                                        ErrorCode.NO_SUCH_VOLUME,
+                                        "there is no volume '" + name + "'"));
+    }
+
+    long change(BackupChange change) {
+        long id = leader.change(new BackupCommand(change)).id();
+        workers().tell();
+        return id;
+    }
+
+    <T> T ask(BackupJob question, Class<T> answer) {
+        return ask(question, Optional.empty(), answer);
+    }
+
+    /** Has a worker answer, since only workers reach stores and keys. */
+    <T> T ask(BackupJob question, Optional<String> worker, Class<T> answer) {
+        leader.requireLevel(ClusterLevel.BACKUPS, "a backup");
+        CompletableFuture<String> asked = workers().ask(question, worker);
+        try {
+            for (long waitedMs = 0; !awaits(asked); waitedMs += POLL_MS) {
+                // A worker that runs asks within that time.
+                if (workers().areMissing()
+                        || (workers().alive().isEmpty() && waitedMs > 3 * IDLE_POLL_MS)) {
+                    throw noWorker();
+                }
+                if (waitedMs > QUESTION_MS) {
+                    throw new MirachException(
+                                    ErrorCode.TIMEOUT, "the backup worker has not answered in time")
+                            .withRemedy("repeat the command; see the worker's log");
+                }
+                leader.awaitReady();
+            }
+            return Json.mapper().readValue(MetaLeader.join(asked, POLL_MS), answer);
+        } catch (JsonProcessingException e) {
+            throw new MirachException(
+                    ErrorCode.MALFORMED, "the backup worker's answer cannot be read", e);
+        } finally {
+            asked.cancel(false);
+        }
+    }
+
+    /** Whether it ends within a second. */
+    static boolean awaits(CompletableFuture<?> future) {
+        return MetaLeader.join(
+                future.handle((result, failure) -> true)
+                        .completeOnTimeout(false, POLL_MS, TimeUnit.MILLISECONDS),
+                MetaLeader.CHANGE_TIMEOUT_MS);
+    }
+
+    static MirachException noWorker() {
+        return new MirachException(ErrorCode.NO_BACKUP_WORKER, "no backup worker runs")
+                .withRemedy("start a gateway that has a section 'backups'; see docs/backup.md");
+    }
+}

@@ -1,0 +1,422 @@
+package io.mirach.server.admin.backup;
+
+import io.mirach.admin.backup.BackupSummaryView;
+import io.mirach.admin.backup.BackupView;
+import io.mirach.admin.backup.ChainView;
+import io.mirach.admin.backup.ErasureView;
+import io.mirach.admin.backup.KeyView;
+import io.mirach.admin.backup.RestoreView;
+import io.mirach.admin.backup.StandbyView;
+import io.mirach.admin.backup.UnprotectedView;
+import io.mirach.model.Volume;
+import io.mirach.model.backup.Backup;
+import io.mirach.model.backup.BackupRule;
+import io.mirach.model.backup.BackupStore;
+import io.mirach.model.backup.Problem;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.server.backup.BackupPlan;
+import io.mirach.server.backup.Workers;
+import io.mirach.server.metadata.backup.Backups;
+import io.mirach.server.metadata.backup.Chain;
+import io.mirach.server.metadata.backup.Erasure;
+import io.mirach.server.metadata.backup.Follower;
+import io.mirach.server.metadata.backup.Retention;
+import io.mirach.server.metadata.backup.Schedule;
+import io.mirach.server.metadata.backup.WrappingKey;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The views of backups at one moment. A tenant gets only what is of its project. Never blocks. */
+public final class BackupReports {
+    // A backup may take a period, and this long beyond it.
+    private static final long GRACE_MS = 60_000;
+
+    private final BackupPlan plan;
+    private final Backups backups;
+    private final Workers workers;
+    private final Optional<String> tenant;
+
+    public BackupReports(BackupPlan plan, Workers workers, Optional<String> tenant) {
+        this.plan = plan;
+        this.backups = plan.backups();
+        this.workers = workers;
+        this.tenant = tenant;
+    }
+
+    public List<BackupStore> stores() {
+        return List.copyOf(backups.stores().values());
+    }
+
+    /** Whether there is work, and nobody to do it. */
+    public boolean lacksWorker() {
+        return (!backups.schedules().isEmpty()
+                        || backups.followers().values().stream()
+                                .anyMatch(each -> each.phase() == Follower.Phase.FOLLOWING))
+                && workers.areMissing();
+    }
+
+    private boolean sees(String project) {
+        return tenant.orElse(project).equals(project);
+    }
+
+    /** One that is being removed may be of an earlier project of that name. */
+    private boolean sees(Chain chain) {
+        return sees(chain.project()) && (tenant.isEmpty() || chain.phase() != Chain.Phase.REMOVING);
+    }
+
+    Stream<Chain> visibleChains() {
+        return backups.chains().values().stream().filter(this::sees);
+    }
+
+    private Chain visible(UUID id) {
+        return Optional.ofNullable(backups.chains().get(id))
+                .filter(this::sees)
+                .orElseThrow(() -> Backups.missing("chain " + id, "mirach backup ls"));
+    }
+
+    public static String placeOf(ChainView chain) {
+        return chain.volume() + " " + chain.store() + " " + chain.begunAtMs() + " " + chain.id();
+    }
+
+    /** By volume and store, the oldest first. */
+    public List<ChainView> chains() {
+        return visibleChains()
+                .map(this::view)
+                .sorted(Comparator.comparing(BackupReports::placeOf))
+                .toList();
+    }
+
+    public ChainView chain(UUID id) {
+        return view(visible(id));
+    }
+
+    List<ChainView> chainsOf(Stream<Schedule> schedules) {
+        return schedules.flatMap(schedule -> schedule.chains().stream()).map(this::chain).toList();
+    }
+
+    public Stream<BackupView> backupsOf(UUID chain) {
+        return visible(chain).kept().stream().map(BackupReports::view);
+    }
+
+    private static BackupView view(Chain.Kept kept) {
+        return new BackupView(
+                kept.number(),
+                kept.takenAtMs(),
+                kept.sizeBytes(),
+                kept.dataBytes(),
+                kept.addedBytes(),
+                kept.lockedUntilMs(),
+                kept.verifiedAtMs(),
+                kept.damaged());
+    }
+
+    private ChainView view(Chain chain) {
+        return view(chain, chain.lastNumber());
+    }
+
+    ChainView view(Chain chain, long lastNumber) {
+        Optional<Schedule> schedule = backups.scheduleOf(chain.id());
+        Optional<String> subject = schedule.map(BackupPlan::subjectOf);
+        List<String> chores =
+                plan.chores(chain).keySet().stream()
+                        .map(chore -> BackupPlan.subjectOf(chain, chore))
+                        .toList();
+        boolean backingUp =
+                schedule.filter(
+                                own ->
+                                        own.run().isPresent()
+                                                || Retention.isDue(
+                                                        backups, own, plan.time().toSchedule()))
+                        .isPresent();
+        ChainView.State state =
+                schedule.map(
+                                own ->
+                                        own.demoted()
+                                                ? ChainView.State.DEMOTED
+                                                : ChainView.State.SCHEDULED)
+                        .orElse(
+                                chain.phase() == Chain.Phase.REMOVING
+                                        ? ChainView.State.REMOVING
+                                        : ChainView.State.ENDED);
+        List<BackupRule> rules = schedule.map(Schedule::rules).orElse(List.of());
+        return new ChainView(
+                chain.id(),
+                chain.store(),
+                chain.name(),
+                chain.volume().value(),
+                chain.project(),
+                chain.terms().key(),
+                state,
+                chain.terms().begunAtMs(),
+                rules,
+                schedule.map(backups::chainsOf).orElse(List.of()).stream()
+                        .filter(other -> !other.id().equals(chain.id()) && sees(other))
+                        .map(Chain::name)
+                        .toList(),
+                chain.kept().size(),
+                chain.newest().map(BackupReports::view),
+                lastNumber,
+                backingUp,
+                backingUp
+                        && isLate(
+                                chain.newest()
+                                        .map(Chain.Kept::takenAtMs)
+                                        .orElse(chain.terms().begunAtMs()),
+                                rules),
+                chain.split().map(Chain.Split::successor),
+                !chores.isEmpty(),
+                subject.filter(any -> backingUp).flatMap(workers::progress),
+                chores.stream().flatMap(each -> workers.progress(each).stream()).findFirst(),
+                subject.filter(any -> backingUp).flatMap(this::problem),
+                chores.stream().flatMap(each -> problem(each).stream()).findFirst());
+    }
+
+    private boolean isLate(long takenAtMs, List<BackupRule> rules) {
+        return plan.time().nowMs() - takenAtMs
+                > 2 * BackupRule.shortest(rules).everyMs() + GRACE_MS;
+    }
+
+    private Optional<Problem> problem(String subject) {
+        return workers.problem(subject).map(this::told);
+    }
+
+    /** Its words may name a store's address, or another project's volume. */
+    Problem told(Problem problem) {
+        return tenant.isEmpty()
+                ? problem
+                : new Problem(
+                        problem.code(),
+                        "the work has failed with " + problem.code(),
+                        "ask an operator");
+    }
+
+    /** By name. */
+    private Stream<Volume> ownVolumes() {
+        return plan.image()
+                .volumes()
+                .byNameFrom("")
+                .filter(
+                        volume ->
+                                volume.exists()
+                                        && sees(volume.project())
+                                        && backups.followerOf(volume.id()).isEmpty());
+    }
+
+    public Stream<UnprotectedView> unprotected() {
+        return ownVolumes()
+                .filter(
+                        volume ->
+                                backups.chainsOf(volume.id()).stream()
+                                        .noneMatch(
+                                                chain ->
+                                                        chain.phase() == Chain.Phase.SCHEDULED
+                                                                && !chain.kept().isEmpty()))
+                .map(
+                        volume ->
+                                new UnprotectedView(
+                                        volume.name(),
+                                        volume.project(),
+                                        volume.sizeBytes(),
+                                        !backups.schedulesOf(volume.id()).isEmpty()));
+    }
+
+    public BackupSummaryView summary() {
+        int without = (int) unprotected().count();
+        return new BackupSummaryView(
+                workers.alive(),
+                backups.stores().size(),
+                (int) ownVolumes().count() - without,
+                without,
+                standbys().size());
+    }
+
+    private Optional<Volume> volumeOf(Follower.Member member) {
+        return plan.image().volumes().find(member.volume());
+    }
+
+    private Stream<Follower> followers(boolean standby) {
+        return backups.followers().values().stream()
+                .filter(
+                        each ->
+                                each.standby() == standby
+                                        && each.members().stream().anyMatch(this::sees));
+    }
+
+    private boolean sees(Follower.Member member) {
+        return sees(member.project())
+                && sees(volumeOf(member).map(Volume::project).orElse(member.project()));
+    }
+
+    /** The oldest first. */
+    public List<RestoreView> restores() {
+        return followers(false).map(this::restore).toList();
+    }
+
+    public RestoreView restore(long volume) {
+        return restore(restoring(volume));
+    }
+
+    Follower restoring(long volume) {
+        return followers(false)
+                .filter(each -> each.volumes().get(0).value() == volume)
+                .findFirst()
+                .orElseThrow(() -> Backups.missing("restore " + volume, "mirach volume ls"));
+    }
+
+    RestoreView restore(Follower follower) {
+        Follower.Member member = follower.members().get(0);
+        Backup backup = member.content().backup();
+        String subject = BackupPlan.subjectOf(follower);
+        boolean over = follower.phase() == Follower.Phase.OVER;
+        RestoreView.State ended =
+                follower.problem().isPresent() ? RestoreView.State.FAILED : RestoreView.State.DONE;
+        Optional<Problem> problem =
+                follower.phase() == Follower.Phase.SUSPENDED
+                        ? Optional.of(
+                                new Problem(
+                                        ErrorCode.CONFLICT.name(),
+                                        "the meta group was recovered, so it is not known whether this restore was done",
+                                        "cancel it, which opens the volume as it is; unless that was in use, delete it and restore again"))
+                        : follower.problem()
+                                .map(this::told)
+                                .or(() -> problem(subject).filter(any -> !over));
+        return new RestoreView(
+                member.volume().value(),
+                volumeOf(member).map(Volume::name).orElse(member.name()),
+                member.project(),
+                follower.store(),
+                backup.id(),
+                backup.takenAtMs(),
+                over ? ended : RestoreView.State.RUNNING,
+                workers.progress(subject).filter(any -> !over),
+                problem);
+    }
+
+    /** The oldest first. */
+    public List<StandbyView> standbys() {
+        return followers(true).map(this::standby).toList();
+    }
+
+    StandbyView standby(Follower follower) {
+        StandbyView.State state =
+                switch (follower.phase()) {
+                    case FOLLOWING -> StandbyView.State.FOLLOWING;
+                    case SUSPENDED -> StandbyView.State.SUSPENDED;
+                    case FENCING, ROLLING_BACK, SHRINKING, OVER -> StandbyView.State.OPENING;
+                };
+        String subject = BackupPlan.subjectOf(follower);
+        return new StandbyView(
+                follower.id(),
+                follower.store(),
+                state,
+                follower.members().stream().filter(this::sees).map(this::member).toList(),
+                follower.members().stream()
+                        .map(member -> member.content().backup())
+                        .anyMatch(
+                                backup ->
+                                        !backup.last()
+                                                && isLate(backup.takenAtMs(), backup.rules())),
+                workers.progress(subject).filter(any -> follower.claim().isPresent()),
+                problem(subject));
+    }
+
+    private StandbyView.Member member(Follower.Member member) {
+        Backup backup = member.content().backup();
+        Optional<Volume> volume = volumeOf(member);
+        return new StandbyView.Member(
+                volume.map(Volume::name).orElse(member.name()),
+                volume.map(Volume::project).orElse(member.project()),
+                backup.id().chain(),
+                member.content()
+                        .whole()
+                        .filter(any -> member.content().checked())
+                        .flatMap(id -> volume.flatMap(own -> own.snapshot(id)))
+                        .map(
+                                snapshot ->
+                                        new StandbyView.Held(
+                                                backup.id().number(),
+                                                backup.takenAtMs(),
+                                                snapshot.name(),
+                                                backup.last())));
+    }
+
+    /** By name. */
+    public List<KeyView> keys() {
+        Map<String, List<Chain>> byKey =
+                backups.chains().values().stream()
+                        .filter(chain -> chain.phase() != Chain.Phase.REMOVING)
+                        .collect(Collectors.groupingBy(chain -> chain.terms().key()));
+        return backups.keys().values().stream()
+                .map(key -> view(key, byKey.getOrDefault(key.name(), List.of())))
+                .toList();
+    }
+
+    private KeyView view(WrappingKey key, List<Chain> chains) {
+        KeyView.State state =
+                key.erasure()
+                        .map(
+                                id ->
+                                        backups.erasure(id).confirmed().isPresent()
+                                                ? KeyView.State.SHREDDED
+                                                : KeyView.State.SHREDDING)
+                        .orElse(key.checked() ? KeyView.State.CHECKED : KeyView.State.UNCHECKED);
+        return new KeyView(
+                key.name(),
+                key.project(),
+                volumeOf(key),
+                state,
+                key.sample(),
+                chains.size(),
+                (int)
+                        chains.stream()
+                                .flatMap(chain -> chain.key().stream())
+                                .filter(own -> own.rotation() < key.rotation())
+                                .count());
+    }
+
+    /** The name that a key's volume has, or had last. */
+    Optional<String> volumeOf(WrappingKey key) {
+        return key.volume()
+                .map(
+                        id ->
+                                plan.image()
+                                        .volumes()
+                                        .find(id)
+                                        .map(Volume::name)
+                                        .or(
+                                                () ->
+                                                        backups.chainsOf(id).stream()
+                                                                .map(Chain::name)
+                                                                .findFirst())
+                                        .or(
+                                                () ->
+                                                        key.erasure()
+                                                                .flatMap(
+                                                                        erasure ->
+                                                                                backups.erasure(
+                                                                                                erasure)
+                                                                                        .volume()))
+                                        .orElse("(deleted)"));
+    }
+
+    /** The oldest first. */
+    public Stream<ErasureView> erasures() {
+        return backups.erasures().values().stream().map(BackupReports::view);
+    }
+
+    static ErasureView view(Erasure erasure) {
+        return new ErasureView(
+                erasure.id(),
+                erasure.project(),
+                erasure.volume(),
+                erasure.keys(),
+                erasure.chains().stream().map(Erasure.Erased::chain).toList(),
+                erasure.ordered().atMs(),
+                erasure.confirmed().isPresent());
+    }
+}

@@ -1,0 +1,134 @@
+package io.mirach.server.admin.backup;
+
+import io.mirach.admin.backup.AddStoreRequest;
+import io.mirach.admin.backup.BackupScheduleRequest;
+import io.mirach.admin.backup.BackupView;
+import io.mirach.admin.backup.ChainView;
+import io.mirach.admin.backup.StoredChainView;
+import io.mirach.admin.backup.work.BackupJob;
+import io.mirach.model.VolumeId;
+import io.mirach.model.backup.BackupId;
+import io.mirach.model.backup.BackupStore;
+import io.mirach.server.admin.volume.NamedVolume;
+import io.mirach.server.backup.BackupPlan;
+import io.mirach.server.metadata.backup.BackupChange;
+import io.mirach.server.metadata.backup.Chain;
+import io.mirach.server.metadata.backup.Schedule;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** Stores, schedules and chains. */
+public final class ChainAdmin {
+    // So many fit into a worker's answer, whatever their tags.
+    private static final int CHAINS_PER_ANSWER = 32;
+
+    private final BackupDesk desk;
+
+    public ChainAdmin(BackupDesk desk) {
+        this.desk = desk;
+    }
+
+    public BackupStore addStore(AddStoreRequest request) {
+        Optional<UUID> known =
+                Optional.ofNullable(desk.backups().stores().get(request.name()))
+                        .map(BackupStore::id);
+        BackupStore store =
+                desk.ask(
+                        new BackupJob.TryStore(request.name(), request.address(), known),
+                        BackupStore.class);
+        desk.change(new BackupChange.AddStore(store));
+        return store;
+    }
+
+    public void removeStore(String name) {
+        desk.change(new BackupChange.RemoveStore(name));
+    }
+
+    /** A worker is asked for more as the stream goes on. */
+    public Stream<StoredChainView> storedChains(String name, Optional<UUID> after) {
+        BackupStore store = desk.backups().store(name);
+        Function<Optional<UUID>, StoredChainView[]> page =
+                last ->
+                        desk.ask(
+                                new BackupJob.ListChains(store, last, CHAINS_PER_ANSWER),
+                                StoredChainView[].class);
+        return Stream.iterate(
+                        page.apply(after),
+                        some -> some.length > 0,
+                        some ->
+                                some.length < CHAINS_PER_ANSWER
+                                        ? new StoredChainView[0]
+                                        : page.apply(Optional.of(some[some.length - 1].id())))
+                .flatMap(Stream::of);
+    }
+
+    public Stream<BackupView> storedBackups(String store, UUID chain) {
+        return Stream.of(
+                desk.ask(
+                        new BackupJob.ListBackups(desk.backups().store(store), chain),
+                        BackupView[].class));
+    }
+
+    public List<ChainView> schedule(BackupScheduleRequest request) {
+        List<VolumeId> volumes =
+                request.volumes().stream().map(name -> desk.volume(name).id()).toList();
+        long id =
+                desk.change(
+                        new BackupChange.SetSchedule(
+                                volumes,
+                                request.store(),
+                                request.rules(),
+                                request.newChain(),
+                                desk.time().toSchedule(),
+                                UUID.randomUUID()));
+        return ordered(Stream.ofNullable(desk.backups().schedules().get(id)).toList());
+    }
+
+    private List<ChainView> ordered(List<Schedule> schedules) {
+        schedules.forEach(schedule -> desk.workers().forget(BackupPlan.subjectOf(schedule)));
+        return desk.reports().chainsOf(schedules.stream());
+    }
+
+    public void unschedule(UUID chain) {
+        desk.change(new BackupChange.Unschedule(chain));
+    }
+
+    public ChainView backUp(UUID chain) {
+        long lastNumber = desk.change(new BackupChange.OrderBackup(chain));
+        ordered(desk.backups().scheduleOf(chain).stream().toList());
+        return desk.reports().view(desk.backups().chain(chain), lastNumber);
+    }
+
+    public List<ChainView> demote(NamedVolume named, boolean demoted) {
+        VolumeId volume = named.in(desk.leader().readyImage()).id();
+        desk.change(new BackupChange.Demote(volume, demoted));
+        return ordered(desk.backups().schedulesOf(volume));
+    }
+
+    public void remove(UUID chain) {
+        desk.change(new BackupChange.RemoveChain(chain, desk.time().earliestMs()));
+    }
+
+    public void remove(BackupId backup) {
+        desk.change(new BackupChange.RemoveBackup(backup, desk.time().earliestMs()));
+    }
+
+    public ChainView verify(BackupId backup) {
+        return upkeep(backup.chain(), new BackupChange.OrderVerification(backup));
+    }
+
+    public ChainView sweep(UUID chain) {
+        return upkeep(chain, new BackupChange.OrderSweep(chain));
+    }
+
+    private ChainView upkeep(UUID id, BackupChange order) {
+        Chain chain = desk.backups().chain(id);
+        Stream.of(BackupJob.Chore.values())
+                .forEach(chore -> desk.workers().forget(BackupPlan.subjectOf(chain, chore)));
+        desk.change(order);
+        return desk.reports().chain(id);
+    }
+}

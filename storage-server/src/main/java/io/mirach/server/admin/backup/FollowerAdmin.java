@@ -1,0 +1,313 @@
+package io.mirach.server.admin.backup;
+
+import io.mirach.admin.backup.BackupRestoreRequest;
+import io.mirach.admin.backup.PromoteRequest;
+import io.mirach.admin.backup.PromotionView;
+import io.mirach.admin.backup.RestoreView;
+import io.mirach.admin.backup.StandbyRequest;
+import io.mirach.admin.backup.StandbyView;
+import io.mirach.admin.backup.work.BackupJob;
+import io.mirach.admin.backup.work.Problems;
+import io.mirach.model.ClusterImage;
+import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Volume;
+import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeName;
+import io.mirach.model.backup.Backup;
+import io.mirach.model.backup.BackupStore;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import io.mirach.server.backup.BackupPlan;
+import io.mirach.server.metadata.backup.BackupChange;
+import io.mirach.server.metadata.backup.Backups;
+import io.mirach.server.metadata.backup.Chain;
+import io.mirach.server.metadata.backup.Follower;
+import io.mirach.server.metadata.backup.FollowerChanges;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Restores and standbys. */
+public final class FollowerAdmin {
+    private static final int STORE_SECONDS = 5;
+    private static final int CATCH_UP_SECONDS = 45;
+    private static final long SEAL_MS = 10_000;
+    private static final long OPEN_MS = 20_000;
+
+    private final BackupDesk desk;
+    private final Supplier<List<PlacementGroupId>> slots;
+
+    /**
+     * @param slots for a new volume
+     */
+    public FollowerAdmin(BackupDesk desk, Supplier<List<PlacementGroupId>> slots) {
+        this.desk = desk;
+        this.slots = slots;
+    }
+
+    public RestoreView restore(BackupRestoreRequest request) {
+        Optional<String> tenant = desk.leader().caller().tenant();
+        if (tenant.isPresent()
+                && request.project().isPresent()
+                && !request.project().equals(tenant)) {
+            throw new MirachException(
+                    ErrorCode.NO_SUCH_PROJECT,
+                    "there is no project '" + request.project().get() + "'");
+        }
+        Optional<Chain> own = ownChain(request, tenant.isPresent());
+        if (tenant.isPresent() && own.isEmpty()) {
+            throw Backups.missing("such backup of '" + request.source() + "'", "mirach backup ls");
+        }
+        Backup backup;
+        try {
+            backup =
+                    desk.ask(
+                            new BackupJob.Find(
+                                    desk.backups().store(request.store()),
+                                    own.map(chain -> chain.id().toString())
+                                            .orElse(request.source()),
+                                    request.atMs(),
+                                    own.flatMap(chain -> number(chain, request))
+                                            .or(request::number),
+                                    Set.of()),
+                            Backup.class);
+        } catch (MirachException e) {
+            throw tenant.isEmpty() ? e : Problems.thrown(desk.reports().told(Problems.of(e)));
+        }
+        Follower follower =
+                follow(
+                        request.store(),
+                        false,
+                        List.of(
+                                target(
+                                        backup,
+                                        Optional.empty(),
+                                        request.name().orElse(backup.volume().name()),
+                                        tenant.or(request::project))));
+        return desk.reports().restore(follower);
+    }
+
+    /**
+     * The chain that is meant, if this cluster can tell. A chain that has ended may go on in
+     * another cluster, so the store is asked then; but a tenant gets nothing of other clusters,
+     * whose projects may have the same names.
+     */
+    private Optional<Chain> ownChain(BackupRestoreRequest request, boolean tenant) {
+        return desk.reports()
+                .visibleChains()
+                .filter(chain -> chain.store().equals(request.store()))
+                .filter(
+                        chain ->
+                                chain.id().toString().equals(request.source())
+                                        || (chain.name().equals(request.source())
+                                                && (tenant
+                                                        || (chain.phase() == Chain.Phase.SCHEDULED
+                                                                && chain.split().isEmpty()))))
+                .filter(
+                        chain ->
+                                chain.kept().stream()
+                                        .anyMatch(
+                                                kept ->
+                                                        kept.takenAtMs()
+                                                                <= request.atMs()
+                                                                        .orElse(Long.MAX_VALUE)))
+                .max(
+                        Comparator.comparing(
+                                        (Chain chain) -> chain.phase() == Chain.Phase.SCHEDULED)
+                                .thenComparing(chain -> chain.terms().begunAtMs()));
+    }
+
+    /** By the log, so that a store that has lost the backup cannot pass off an older one. */
+    private static Optional<Long> number(Chain chain, BackupRestoreRequest request) {
+        if (chain.phase() == Chain.Phase.FROZEN) {
+            return Optional.empty();
+        }
+        return request.number()
+                .map(chain::backup)
+                .or(
+                        () ->
+                                chain.kept().stream()
+                                        .filter(
+                                                kept ->
+                                                        kept.takenAtMs()
+                                                                <= request.atMs()
+                                                                        .orElse(Long.MAX_VALUE))
+                                        .reduce((older, newer) -> newer))
+                .map(Chain.Kept::number);
+    }
+
+    public void cancelRestore(long volume) {
+        desk.change(new BackupChange.StopFollowing(desk.reports().restoring(volume).id()));
+    }
+
+    public StandbyView createStandby(StandbyRequest request) {
+        BackupStore store = desk.backups().store(request.store());
+        Set<UUID> own =
+                desk.backups().chains().values().stream()
+                        .filter(chain -> request.failBack() && chain.store().equals(store.name()))
+                        .map(Chain::id)
+                        .collect(Collectors.toSet());
+        Backup first =
+                desk.ask(
+                        new BackupJob.Find(
+                                store, request.source(), Optional.empty(), Optional.empty(), own),
+                        Backup.class);
+        Stream<Backup> others =
+                first.others().stream()
+                        .map(
+                                id ->
+                                        desk.ask(
+                                                new BackupJob.Find(
+                                                        store,
+                                                        id.chain().toString(),
+                                                        Optional.empty(),
+                                                        Optional.of(id.number()),
+                                                        Set.of()),
+                                                Backup.class));
+        List<BackupChange.Target> targets = new ArrayList<>();
+        Stream.concat(Stream.of(first), others)
+                .forEach(
+                        backup -> {
+                            String name = request.prefix().orElse("") + backup.volume().name();
+                            targets.add(
+                                    target(
+                                            backup,
+                                            request.failBack()
+                                                    ? oldVolume(backup, name, request.project())
+                                                    : Optional.empty(),
+                                            name,
+                                            request.project()));
+                        });
+        Follower follower = follow(store.name(), true, targets);
+        return desk.reports().standby(follower);
+    }
+
+    /**
+     * The one that the chain's origin is of, or else the one of that name; never another project's.
+     */
+    private Optional<VolumeId> oldVolume(Backup backup, String name, Optional<String> project) {
+        ClusterImage image = desk.leader().readyImage();
+        return backup.terms()
+                .origin()
+                .map(origin -> desk.backups().chains().get(origin.chain()))
+                .flatMap(chain -> image.volumes().find(chain.volume()))
+                .filter(Volume::exists)
+                .or(() -> image.volumeNamed(name))
+                .filter(
+                        volume ->
+                                volume.project()
+                                        .equals(project.orElse(backup.volume().labels().project())))
+                .map(Volume::id);
+    }
+
+    private BackupChange.Target target(
+            Backup backup, Optional<VolumeId> existing, String name, Optional<String> project) {
+        if (!VolumeName.isValid(name)) {
+            throw new MirachException(
+                    ErrorCode.INVALID_ARGUMENT, "'" + name + "' is too long for a volume's name");
+        }
+        return new BackupChange.Target(
+                backup,
+                existing,
+                name,
+                project.orElse(backup.volume().labels().project()),
+                slots.get());
+    }
+
+    private Follower follow(String store, boolean standby, List<BackupChange.Target> targets) {
+        // A volume that fails back may just take a snapshot for its own chain.
+        List<VolumeId> existing =
+                targets.stream().flatMap(target -> target.existing().stream()).toList();
+        desk.leader().settled(image -> FollowerChanges.isSettled(image, existing), SEAL_MS);
+        long id =
+                desk.change(new BackupChange.Follow(store, standby, targets, desk.time().nowMs()));
+        return desk.backups().follower(id);
+    }
+
+    private Follower standby(long id) {
+        return Optional.ofNullable(desk.backups().followers().get(id))
+                .filter(Follower::standby)
+                .orElseThrow(() -> Backups.missing("standby " + id, "mirach standby ls"));
+    }
+
+    public PromotionView promote(long id, PromoteRequest request) {
+        boolean caughtUp = !request.now() && catchUp(id);
+        List<VolumeId> volumes = standby(id).volumes();
+        desk.leader().settled(image -> FollowerChanges.isSettled(image, volumes), SEAL_MS);
+        Follower follower = standby(id);
+        if (request.lossless()
+                && !(caughtUp
+                        && follower.members().stream()
+                                .allMatch(member -> member.content().backup().last()))) {
+            throw new MirachException(
+                            ErrorCode.CONFLICT,
+                            caughtUp
+                                    ? "the standby does not hold the last backup of a demoted volume"
+                                    : "the standby could not catch up")
+                    .withRemedy(
+                            "run 'mirach standby demote' at the other site, and see 'mirach standby ls'");
+        }
+        List<StandbyView.Member> members = desk.reports().standby(follower).volumes();
+        desk.change(
+                new BackupChange.Promote(
+                        id, follower.numbers(), desk.time().toSchedule(), UUID.randomUUID()));
+        awaitOpen(id);
+        return new PromotionView(members, caughtUp);
+    }
+
+    /** Waits briefly for the store, and longer for a worker that has found something to apply. */
+    private boolean catchUp(long id) {
+        Follower begun = standby(id);
+        if (begun.phase() != Follower.Phase.FOLLOWING) {
+            return false;
+        }
+        String subject = BackupPlan.subjectOf(begun);
+        CompletableFuture<String> polled = desk.workers().nextJob(subject);
+        try {
+            for (int seconds = 1, idle = 0; !BackupDesk.awaits(polled); seconds++) {
+                Follower now = standby(id);
+                boolean applying =
+                        now.sealing()
+                                || (now.claim().isPresent()
+                                        && desk.workers().progress(subject).isPresent()
+                                        && desk.workers().problem(subject).isEmpty());
+                idle = applying ? 0 : idle + 1;
+                if (idle >= STORE_SECONDS) {
+                    return false;
+                }
+                if (seconds >= CATCH_UP_SECONDS) {
+                    throw new MirachException(
+                                    ErrorCode.VOLUME_NOT_READY, "the standby is still catching up")
+                            .withRemedy("repeat the command, or add --now");
+                }
+            }
+            return !polled.isCompletedExceptionally();
+        } finally {
+            polled.cancel(false);
+        }
+    }
+
+    public void stopStandby(long id) {
+        desk.change(new BackupChange.StopFollowing(standby(id).id()));
+        awaitOpen(id);
+    }
+
+    private void awaitOpen(long id) {
+        BooleanSupplier open = () -> !desk.leader().state().backups().followers().containsKey(id);
+        desk.leader().settled(image -> open.getAsBoolean(), OPEN_MS);
+        if (!open.getAsBoolean()) {
+            throw new MirachException(
+                            ErrorCode.TIMEOUT,
+                            "the order stands, and the volumes open once their placement groups answer")
+                    .withRemedy("mirach status");
+        }
+    }
+}

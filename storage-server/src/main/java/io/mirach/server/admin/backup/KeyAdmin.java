@@ -1,0 +1,183 @@
+package io.mirach.server.admin.backup;
+
+import io.mirach.admin.backup.AddKeyRequest;
+import io.mirach.admin.backup.DestroyedKeysRequest;
+import io.mirach.admin.backup.ErasureCertificateView;
+import io.mirach.admin.backup.ErasureRequest;
+import io.mirach.admin.backup.ErasureView;
+import io.mirach.admin.backup.KeyCheckRequest;
+import io.mirach.admin.backup.KeyView;
+import io.mirach.admin.backup.work.BackupJob;
+import io.mirach.model.Volume;
+import io.mirach.model.backup.WrappedKey;
+import io.mirach.model.trust.Grant;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import io.mirach.server.metadata.backup.BackupChange;
+import io.mirach.server.metadata.backup.Backups;
+import io.mirach.server.metadata.backup.Erasure;
+import io.mirach.server.metadata.backup.WrappingKey;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** Wrapping keys and erasures. */
+public final class KeyAdmin {
+    private static final int KEYS_PER_ENTRY = 32;
+
+    private final BackupDesk desk;
+
+    public KeyAdmin(BackupDesk desk) {
+        this.desk = desk;
+    }
+
+    public KeyView add(AddKeyRequest request) {
+        Optional<Volume> volume = request.volume().map(desk::volume);
+        return change(
+                request.name(),
+                new BackupChange.AddKey(
+                        volume.map(Volume::project).or(request::project).orElseThrow(),
+                        volume.map(Volume::id),
+                        sample(request.name())));
+    }
+
+    public KeyView check(String key, KeyCheckRequest request) {
+        return change(key, new BackupChange.CheckKey(key, WrappedKey.checkOf(request.plain())));
+    }
+
+    public KeyView rotate(String key) {
+        return change(key, new BackupChange.RotateKey(sample(desk.backups().key(key).name())));
+    }
+
+    /** Every worker must be able to use the key. */
+    private WrappedKey sample(String key) {
+        BackupJob question = new BackupJob.WrapSample(key);
+        return desk.workers().alive().stream()
+                .map(worker -> desk.ask(question, Optional.of(worker), WrappedKey.class))
+                .reduce((one, other) -> one)
+                .orElseGet(() -> desk.ask(question, WrappedKey.class));
+    }
+
+    private KeyView change(String key, BackupChange change) {
+        desk.change(change);
+        return desk.reports().keys().stream()
+                .filter(view -> view.name().equals(key))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    public ErasureView orderErasure(ErasureRequest request) {
+        Optional<WrappingKey> own = request.volume().map(this::keyOfVolume);
+        long id =
+                desk.change(
+                        new BackupChange.OrderErasure(
+                                own.map(WrappingKey::project).or(request::project).orElseThrow(),
+                                own.flatMap(WrappingKey::volume),
+                                own.flatMap(desk.reports()::volumeOf),
+                                desk.leader().caller().described(),
+                                desk.time().nowMs()));
+        return BackupReports.view(desk.backups().erasure(id));
+    }
+
+    /** Deleted volumes may have had the same name; then only the name of a key tells them apart. */
+    private WrappingKey keyOfVolume(String name) {
+        Backups all = desk.backups();
+        BackupReports reports = desk.reports();
+        List<WrappingKey> keys =
+                all.keys().values().stream()
+                        .filter(
+                                key ->
+                                        key.volume().isPresent()
+                                                && (key.name().equals(name)
+                                                        || reports.volumeOf(key)
+                                                                .equals(Optional.of(name))))
+                        .filter(
+                                key ->
+                                        key.erasure()
+                                                .flatMap(id -> all.erasure(id).confirmed())
+                                                .isEmpty())
+                        .toList();
+        if (keys.isEmpty()) {
+            throw new MirachException(
+                            ErrorCode.NO_SUCH_KEY, "no volume '" + name + "' has a key of its own")
+                    .withRemedy(
+                            "see 'mirach key ls'; a project's key goes by 'mirach project shred'");
+        }
+        if (Stream.concat(
+                                keys.stream().flatMap(key -> key.volume().stream()),
+                                desk.leader().image().volumeNamed(name).map(Volume::id).stream())
+                        .distinct()
+                        .count()
+                > 1) {
+            throw new MirachException(
+                            ErrorCode.CONFLICT,
+                            "several volumes have or had the name '" + name + "'")
+                    .withRemedy("name the volume by its key; see 'mirach key ls'");
+        }
+        return keys.get(0);
+    }
+
+    /** Goes on where an earlier call broke off. */
+    public ErasureCertificateView certify(long id, DestroyedKeysRequest request) {
+        Erasure erasure = desk.backups().erasure(id);
+        List<String> keys =
+                erasure.keys().stream().filter(key -> !erasure.answers().containsKey(key)).toList();
+        for (int from = 0; from < keys.size(); from += KEYS_PER_ENTRY) {
+            Map<String, Map<String, String>> answers = new TreeMap<>();
+            keys.subList(from, Math.min(keys.size(), from + KEYS_PER_ENTRY))
+                    .forEach(key -> answers.put(key, answersAbout(key, request)));
+            desk.change(
+                    new BackupChange.ConfirmErasure(
+                            id, answers, desk.leader().caller().described(), desk.time().nowMs()));
+        }
+        return certificate(id);
+    }
+
+    private Map<String, String> answersAbout(String key, DestroyedKeysRequest request) {
+        Map<String, String> answers = new TreeMap<>();
+        answers.put(
+                "key officer",
+                Optional.ofNullable(request.answers().get(key))
+                        .orElseThrow(
+                                () ->
+                                        new MirachException(
+                                                ErrorCode.INVALID_ARGUMENT,
+                                                "the answer about key " + key + " is missing")));
+        List<String> alive = desk.workers().alive();
+        if (alive.isEmpty()) {
+            throw BackupDesk.noWorker();
+        }
+        // Each may have a copy of a key file.
+        for (String worker :
+                desk.leader()
+                        .state()
+                        .security()
+                        .map(security -> security.trust().gateways(Grant::runsBackups))
+                        .orElse(Set.of())) {
+            if (!alive.contains(worker)) {
+                throw new MirachException(
+                                ErrorCode.NO_BACKUP_WORKER,
+                                "backup worker "
+                                        + worker
+                                        + " does not run, so it cannot show that it lacks the key")
+                        .withRemedy("start or remove it, then repeat the command");
+            }
+        }
+        alive.forEach(
+                worker ->
+                        answers.put(
+                                "worker " + worker,
+                                desk.ask(
+                                        new BackupJob.MissKey(key),
+                                        Optional.of(worker),
+                                        String.class)));
+        return answers;
+    }
+
+    public ErasureCertificateView certificate(long id) {
+        return ErasureCertificate.of(desk.backups().erasure(id), desk.leader().state());
+    }
+}

@@ -1,0 +1,284 @@
+package io.mirach.server.backup;
+
+import io.mirach.admin.backup.work.BackupJob;
+import io.mirach.admin.backup.work.JobId;
+import io.mirach.model.ClusterImage;
+import io.mirach.model.Snapshot;
+import io.mirach.model.backup.BackupRule;
+import io.mirach.server.metadata.backup.Backups;
+import io.mirach.server.metadata.backup.Chain;
+import io.mirach.server.metadata.backup.Follower;
+import io.mirach.server.metadata.backup.FollowerChanges;
+import io.mirach.server.metadata.backup.Retention;
+import io.mirach.server.metadata.backup.Schedule;
+import io.mirach.server.metadata.backup.WrappingKey;
+import io.mirach.server.time.AgreedTime;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** What workers have to do in one state of the meta group. Pure. */
+public record BackupPlan(Backups backups, ClusterImage image, AgreedTime time) {
+    private static final long MIN_POLL_MS = 2_000;
+    private static final long MAX_POLL_MS = 60_000;
+
+    /**
+     * Each store has lanes of its own at each worker. So neither long jobs nor a store that hangs
+     * hold up the rest.
+     */
+    enum Lane {
+        WHOLE(2),
+        INCREMENT(4),
+        RESTORE(3),
+        STANDBY(4),
+        READING(1),
+        UPKEEP(2),
+        QUESTION(4);
+
+        final int width;
+
+        Lane(int width) {
+            this.width = width;
+        }
+    }
+
+    /**
+     * A job that is due.
+     *
+     * @param holder the worker that the log names for it
+     * @param pauseMs between two jobs of its subject
+     * @param job empty for a backup, whose attempt is logged first
+     */
+    record Due(
+            JobId id,
+            int width,
+            Optional<String> holder,
+            long pauseMs,
+            Optional<Schedule> schedule,
+            Supplier<Optional<BackupJob>> job) {
+        static Due of(String subject, Lane lane, String store, Supplier<BackupJob> job) {
+            return new Due(
+                    idOf(subject, lane, store),
+                    lane.width,
+                    Optional.empty(),
+                    0,
+                    Optional.empty(),
+                    () -> Optional.of(job.get()));
+        }
+    }
+
+    private static JobId idOf(String subject, Lane lane, String store) {
+        return new JobId(subject, lane + " " + store, 0);
+    }
+
+    public static String subjectOf(Schedule schedule) {
+        return "schedule/" + schedule.id();
+    }
+
+    public static String subjectOf(Follower follower) {
+        return "follower/" + follower.id();
+    }
+
+    public static String subjectOf(Chain chain, BackupJob.Chore chore) {
+        return "chain/" + chain.id() + " " + chore;
+    }
+
+    /**
+     * The chores of a chain exclude each other: a verification must not miss what has just expired.
+     */
+    static String turnOf(String subject) {
+        return subject.split(" ", 2)[0];
+    }
+
+    List<Due> due() {
+        List<Due> due = new ArrayList<>();
+        backups.followers().values().stream()
+                .filter(
+                        each ->
+                                each.phase() == Follower.Phase.FOLLOWING
+                                        && FollowerChanges.isSettled(image, each.volumes()))
+                .forEach(each -> due.add(due(each)));
+        backups.schedules().values().stream()
+                .filter(this::isDue)
+                .forEach(each -> due.add(due(each)));
+        for (Chain chain : backups.chains().values()) {
+            chores(chain)
+                    .forEach(
+                            (chore, number) ->
+                                    due.add(
+                                            Due.of(
+                                                    subjectOf(chain, chore),
+                                                    chore == BackupJob.Chore.VERIFY_SHARE
+                                                            ? Lane.READING
+                                                            : Lane.UPKEEP,
+                                                    chain.store(),
+                                                    () -> upkeep(chain, chore, number))));
+        }
+        return due;
+    }
+
+    /** Whether a job that a worker runs can still lead to something. */
+    boolean wants(JobId job) {
+        String[] parts = job.subject().split("/", 2);
+        if (parts.length < 2 || !parts[1].matches("\\d{1,18}")) {
+            return true;
+        }
+        long id = Long.parseLong(parts[1]);
+        return parts[0].equals("schedule")
+                ? Optional.ofNullable(backups.schedules().get(id))
+                        .flatMap(Schedule::run)
+                        .filter(run -> run.attempt() == job.attempt())
+                        .isPresent()
+                : Optional.ofNullable(backups.followers().get(id))
+                        .filter(follower -> follower.phase() == Follower.Phase.FOLLOWING)
+                        .isPresent();
+    }
+
+    private boolean isDue(Schedule schedule) {
+        if (schedule.run().isPresent()) {
+            return true;
+        }
+        return Retention.isDue(backups, schedule, time.toSchedule())
+                && FollowerChanges.isSettled(
+                        image, backups.chainsOf(schedule).stream().map(Chain::volume).toList());
+    }
+
+    /** Whether the snapshots of its backup can be read. */
+    boolean isSealed(Schedule schedule) {
+        return schedule.uploads().stream()
+                .allMatch(
+                        upload ->
+                                image.volumes()
+                                        .find(upload.volume())
+                                        .flatMap(volume -> volume.snapshot(upload.snapshot()))
+                                        .filter(
+                                                snapshot ->
+                                                        snapshot.state() == Snapshot.State.READY)
+                                        .isPresent());
+    }
+
+    private Due due(Schedule schedule) {
+        Lane lane =
+                backups.chainsOf(schedule).stream().allMatch(chain -> chain.base().isPresent())
+                        ? Lane.INCREMENT
+                        : Lane.WHOLE;
+        return new Due(
+                idOf(subjectOf(schedule), lane, schedule.store()),
+                lane.width,
+                schedule.run().filter(run -> run.attempt() > 0).map(Schedule.Run::worker),
+                0,
+                Optional.of(schedule),
+                Optional::empty);
+    }
+
+    /** Empty if the attempt is not the present one. */
+    Optional<BackupJob> backUp(long id, long attempt) {
+        return Optional.ofNullable(backups.schedules().get(id))
+                .flatMap(
+                        schedule ->
+                                schedule.run()
+                                        .filter(run -> run.attempt() == attempt)
+                                        .map(
+                                                run ->
+                                                        new BackupJob.BackUp(
+                                                                backups.store(schedule.store()),
+                                                                id,
+                                                                attempt,
+                                                                run.complete(),
+                                                                run.uploads().stream()
+                                                                        .map(this::source)
+                                                                        .toList())));
+    }
+
+    private BackupJob.Source source(Schedule.Upload upload) {
+        Chain chain = backups.chain(upload.chain());
+        return new BackupJob.Source(
+                upload.backup(),
+                upload.volume(),
+                upload.snapshot(),
+                chain.key(),
+                backups.key(chain.terms().key()).rotation(),
+                chain.base(),
+                upload.rewrite(),
+                upload.regions());
+    }
+
+    private Due due(Follower follower) {
+        Lane lane = follower.checked() ? Lane.STANDBY : Lane.RESTORE;
+        long everyMs =
+                BackupRule.shortest(follower.members().get(0).content().backup().rules()).everyMs();
+        return new Due(
+                idOf(subjectOf(follower), lane, follower.store()),
+                lane.width,
+                follower.claim().map(Follower.Claim::worker),
+                Math.max(MIN_POLL_MS, Math.min(MAX_POLL_MS, everyMs / 6)),
+                Optional.empty(),
+                () ->
+                        Optional.of(
+                                new BackupJob.Follow(
+                                        backups.store(follower.store()),
+                                        follower.id(),
+                                        follower.attempt(),
+                                        follower.standby(),
+                                        follower.members().stream()
+                                                .map(
+                                                        member ->
+                                                                new BackupJob.Target(
+                                                                        member.volume(),
+                                                                        member.content()
+                                                                                .backup()
+                                                                                .id(),
+                                                                        member.content().checked(),
+                                                                        member.content().base()))
+                                                .toList())));
+    }
+
+    /** Those that are due, each with its number. */
+    public Map<BackupJob.Chore, Long> chores(Chain chain) {
+        Map<BackupJob.Chore, Long> due = new EnumMap<>(BackupJob.Chore.class);
+        boolean sweep =
+                chain.sweeps().atMs() == 0
+                        || (time.expires() && chain.sweeps().dueAt(time.nowMs()));
+        if (chain.phase() == Chain.Phase.REMOVING && sweep) {
+            due.put(BackupJob.Chore.REMOVE, 0L);
+        }
+        if (chain.key().isEmpty()) {
+            return due;
+        }
+        WrappingKey key = backups.keys().get(chain.terms().key());
+        if (key != null && key.checked() && chain.key().get().rotation() < key.rotation()) {
+            due.put(BackupJob.Chore.WRAP_AGAIN, (long) key.rotation());
+        }
+        if (chain.phase() == Chain.Phase.FROZEN) {
+            return due;
+        }
+        if (!chain.expired().isEmpty()) {
+            due.put(BackupJob.Chore.UNPUBLISH, 0L);
+        }
+        chain.verifying().ifPresent(number -> due.put(BackupJob.Chore.VERIFY, number));
+        if (!chain.kept().isEmpty() && chain.shares().dueAt(time.nowMs())) {
+            due.put(BackupJob.Chore.VERIFY_SHARE, chain.shares().count() + 1);
+        }
+        if (sweep) {
+            due.put(BackupJob.Chore.SWEEP, chain.sweeps().count() + 1);
+        }
+        return due;
+    }
+
+    private BackupJob upkeep(Chain chain, BackupJob.Chore chore, long number) {
+        boolean running = backups.scheduleOf(chain.id()).flatMap(Schedule::run).isPresent();
+        return new BackupJob.Upkeep(
+                backups.store(chain.store()),
+                chain.id(),
+                chain.key(),
+                chore,
+                number,
+                chore == BackupJob.Chore.UNPUBLISH
+                        ? chain.expired()
+                        : chain.kept().stream().map(Chain.Kept::number).toList(),
+                chain.lastNumber() - (running ? 1 : 0));
+    }
+}

@@ -1,0 +1,166 @@
+package io.mirach.server.backup;
+
+import io.mirach.admin.backup.work.BackupJob;
+import io.mirach.admin.backup.work.JobId;
+import io.mirach.admin.backup.work.JobReport;
+import io.mirach.admin.backup.work.WorkRequest;
+import io.mirach.admin.backup.work.WorkView;
+import io.mirach.model.ClusterImage;
+import io.mirach.model.backup.Problem;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.server.cluster.ClusterMap;
+import io.mirach.server.cluster.MetaGroup;
+import io.mirach.server.metadata.BackupCommand;
+import io.mirach.server.metadata.MetaReply;
+import io.mirach.server.metadata.MetaState;
+import io.mirach.server.metadata.backup.BackupChange;
+import io.mirach.server.metadata.backup.Schedule;
+import io.mirach.server.time.AgreedTime;
+import io.mirach.server.time.ClusterClock;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Answers backup workers. The leader plans only when one asks, so no snapshot is taken that nobody
+ * would read. Their steps get no audit records, which would push out those of people. Thread-safe;
+ * never blocks.
+ */
+public final class Dispatch {
+    private final MetaGroup meta;
+    private final ClusterMap map;
+    private final ClusterClock clock;
+    private final Workers workers =
+            new Workers(() -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
+
+    public Dispatch(MetaGroup meta, ClusterMap map, ClusterClock clock) {
+        this.meta = meta;
+        this.map = map;
+        this.clock = clock;
+    }
+
+    public Workers workers() {
+        return workers.in(meta.begunTerm());
+    }
+
+    public BackupPlan plan() {
+        MetaState state = meta.state();
+        return new BackupPlan(state.backups(), state.image().orElseGet(map::image), clock.time());
+    }
+
+    /** Notes what a worker runs; returns the jobs that it should give up. */
+    public List<JobId> heard(WorkRequest request) {
+        BackupPlan plan = plan();
+        workers()
+                .heard(
+                        request.worker(),
+                        request.running().stream().filter(job -> plan.wants(job.id())).toList());
+        return request.running().stream()
+                .map(WorkRequest.Running::id)
+                .filter(job -> !plan.wants(job))
+                .toList();
+    }
+
+    /** Completes when the plan may be another, and at the latest after that time. */
+    public CompletableFuture<?> news(long timeoutMs) {
+        CompletableFuture<Boolean> told = workers().news();
+        boolean usesBackups = !meta.state().backups().stores().isEmpty();
+        long version = map.image().version();
+        CompletableFuture<ClusterImage> changed =
+                map.await(image -> usesBackups && image.version() > version, timeoutMs);
+        return CompletableFuture.anyOf(told, changed).handle((any, late) -> changed.cancel(false));
+    }
+
+    /** New jobs for a worker that was heard. */
+    public CompletableFuture<List<WorkView.Given>> jobs(String worker) {
+        BackupPlan plan = plan();
+        List<CompletableFuture<Optional<WorkView.Given>>> coming =
+                workers()
+                        .pick(
+                                worker,
+                                plan.due(),
+                                due -> due.schedule().map(plan::isSealed).orElse(true))
+                        .stream()
+                        .map(
+                                due ->
+                                        due.schedule()
+                                                .map(schedule -> backUp(worker, due.id(), schedule))
+                                                .orElseGet(
+                                                        () ->
+                                                                CompletableFuture.completedFuture(
+                                                                        due.job()
+                                                                                .get()
+                                                                                .map(
+                                                                                        job ->
+                                                                                                new WorkView
+                                                                                                        .Given(
+                                                                                                        due
+                                                                                                                .id(),
+                                                                                                        job)))))
+                        .toList();
+        return CompletableFuture.allOf(coming.toArray(CompletableFuture[]::new))
+                .thenApply(all -> coming.stream().flatMap(each -> each.join().stream()).toList());
+    }
+
+    /** Takes the snapshots, or gives out the next attempt once they are taken. */
+    private CompletableFuture<Optional<WorkView.Given>> backUp(
+            String worker, JobId id, Schedule schedule) {
+        BackupChange change =
+                schedule.run().isPresent()
+                        ? new BackupChange.Attempt(
+                                schedule.id(), schedule.run().get().attempt(), worker)
+                        : new BackupChange.Begin(
+                                schedule.id(), clock.time().toSchedule(), UUID.randomUUID());
+        return meta.propose(new BackupCommand(change))
+                .thenApply(
+                        reply -> {
+                            Optional<BackupJob> job =
+                                    reply.id() == 0
+                                            ? Optional.empty()
+                                            : plan().backUp(schedule.id(), reply.id());
+                            if (reply.code().handling() == ErrorCode.Handling.FAIL
+                                    && reply.code() != ErrorCode.FENCED) {
+                                workers()
+                                        .ended(
+                                                worker,
+                                                id,
+                                                Optional.of(
+                                                        new Problem(
+                                                                reply.code().name(),
+                                                                reply.detail(),
+                                                                reply.remedy())),
+                                                "");
+                            } else if (job.isEmpty()) {
+                                workers().giveBack(worker, id);
+                            }
+                            return job.map(
+                                    given ->
+                                            new WorkView.Given(
+                                                    new JobId(id.subject(), id.lane(), reply.id()),
+                                                    given));
+                        });
+    }
+
+    public CompletableFuture<?> report(JobReport report) {
+        if (report.step().isEmpty()) {
+            workers()
+                    .ended(
+                            report.worker(),
+                            report.job(),
+                            report.problem(),
+                            report.answer().orElse(""));
+            return CompletableFuture.completedFuture(report);
+        }
+        AgreedTime time = clock.time();
+        return meta.propose(
+                        new BackupCommand(
+                                new BackupChange.Reported(
+                                        report.worker(),
+                                        report.step().get(),
+                                        time.nowMs(),
+                                        time.expires())))
+                .thenApply(MetaReply::orThrow);
+    }
+}

@@ -1,0 +1,266 @@
+package io.mirach.server.backup;
+
+import io.mirach.admin.backup.JobProgress;
+import io.mirach.admin.backup.work.BackupJob;
+import io.mirach.admin.backup.work.JobId;
+import io.mirach.admin.backup.work.Problems;
+import io.mirach.admin.backup.work.WorkRequest;
+import io.mirach.model.backup.Problem;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * What the meta leader has heard from backup workers. No log holds it, and no safety rests on it:
+ * it only keeps work from being done twice. Thread-safe.
+ */
+public final class Workers {
+    private static final long SILENCE_MS = 30_000;
+    private static final long FIRST_RETRY_MS = 1_000;
+    private static final long LAST_RETRY_MS = 60_000;
+    private static final long REMEMBER_MS = 3_600_000;
+    private static final int MAX_QUESTIONS = 64;
+
+    private record Heard(long atMs, Map<JobId, JobProgress> running) {}
+
+    /**
+     * How the last job of a subject has ended.
+     *
+     * @param retryMs how long the next one waits after a problem
+     */
+    private record Outcome(long atMs, long retryMs, Optional<Problem> problem) {}
+
+    /**
+     * Somebody waits for the end of the next job of a subject.
+     *
+     * @param question empty if the plan has the job
+     * @param worker empty if any will do
+     */
+    private record Awaited(
+            String subject,
+            Optional<BackupJob> question,
+            Optional<String> worker,
+            AtomicBoolean given,
+            CompletableFuture<String> answer) {}
+
+    private final LongSupplier monotonicMs;
+    private final Map<String, Heard> heard = new TreeMap<>();
+    private final Map<String, Outcome> outcomes = new HashMap<>();
+    private final List<Awaited> awaited = new ArrayList<>();
+    private CompletableFuture<Boolean> news = new CompletableFuture<>();
+    private long term = Long.MIN_VALUE;
+    private long listeningSinceMs;
+
+    public Workers(LongSupplier monotonicMs) {
+        this.monotonicMs = monotonicMs;
+    }
+
+    /** Forgets what was heard in another term. */
+    public synchronized Workers in(long present) {
+        if (present != term) {
+            term = present;
+            listeningSinceMs = monotonicMs.getAsLong();
+            heard.clear();
+            outcomes.clear();
+        }
+        return this;
+    }
+
+    public synchronized List<String> alive() {
+        long nowMs = monotonicMs.getAsLong();
+        heard.values().removeIf(last -> nowMs - last.atMs() > SILENCE_MS);
+        return List.copyOf(heard.keySet());
+    }
+
+    /** A new leader may just not have heard them yet. */
+    public synchronized boolean hasHeardAll() {
+        return monotonicMs.getAsLong() - listeningSinceMs > SILENCE_MS;
+    }
+
+    public synchronized boolean areMissing() {
+        return alive().isEmpty() && hasHeardAll();
+    }
+
+    public synchronized Optional<JobProgress> progress(String subject) {
+        alive();
+        return heard.values().stream()
+                .flatMap(last -> last.running().entrySet().stream())
+                .filter(job -> job.getKey().subject().equals(subject))
+                .map(Map.Entry::getValue)
+                .findFirst();
+    }
+
+    public synchronized Optional<Problem> problem(String subject) {
+        return Optional.ofNullable(outcomes.get(subject)).flatMap(Outcome::problem);
+    }
+
+    /** Completes with the answer, as JSON. Cancel it to withdraw the question. */
+    public CompletableFuture<String> ask(BackupJob question, Optional<String> worker) {
+        return await("question/" + UUID.randomUUID(), Optional.of(question), worker);
+    }
+
+    /** Completes when a job of that subject ends that begins after now. */
+    public CompletableFuture<String> nextJob(String subject) {
+        return await(subject, Optional.empty(), Optional.empty());
+    }
+
+    private synchronized CompletableFuture<String> await(
+            String subject, Optional<BackupJob> question, Optional<String> worker) {
+        awaited.removeIf(each -> each.answer().isDone());
+        if (awaited.size() >= MAX_QUESTIONS) {
+            throw new MirachException(
+                    ErrorCode.BACK_PRESSURED, "too many requests wait for a backup worker");
+        }
+        CompletableFuture<String> answer = new CompletableFuture<>();
+        awaited.add(new Awaited(subject, question, worker, new AtomicBoolean(), answer));
+        tell();
+        return answer;
+    }
+
+    /**
+     * A person has ordered it: an earlier failure neither delays it nor is taken for its result.
+     */
+    public synchronized void forget(String subject) {
+        outcomes.remove(subject);
+        tell();
+    }
+
+    /** Completes when there may be work that the map does not show. */
+    synchronized CompletableFuture<Boolean> news() {
+        return news;
+    }
+
+    public synchronized void tell() {
+        news.complete(true);
+        news = new CompletableFuture<>();
+    }
+
+    synchronized void heard(String worker, List<WorkRequest.Running> running) {
+        long nowMs = monotonicMs.getAsLong();
+        Map<JobId, JobProgress> jobs = new HashMap<>();
+        running.forEach(job -> jobs.put(job.id(), job.progress()));
+        heard.put(worker, new Heard(nowMs, jobs));
+        outcomes.values().removeIf(outcome -> nowMs - outcome.atMs() > REMEMBER_MS);
+    }
+
+    /**
+     * What that worker has room for, the longest waiting first. It counts as running until the
+     * worker is heard again.
+     *
+     * @param ready whether it can begin; one that cannot still takes its room
+     */
+    synchronized List<BackupPlan.Due> pick(
+            String worker, List<BackupPlan.Due> planned, Predicate<BackupPlan.Due> ready) {
+        alive();
+        Heard own = heard.get(worker);
+        if (own == null) {
+            return List.of();
+        }
+        awaited.removeIf(each -> each.answer().isDone());
+        List<BackupPlan.Due> all = new ArrayList<>(planned);
+        awaited.stream()
+                .filter(each -> each.worker().orElse(worker).equals(worker))
+                .forEach(
+                        each ->
+                                each.question()
+                                        .ifPresent(
+                                                question ->
+                                                        all.add(
+                                                                BackupPlan.Due.of(
+                                                                        each.subject(),
+                                                                        BackupPlan.Lane.QUESTION,
+                                                                        "",
+                                                                        () -> question))));
+        all.sort(Comparator.comparingLong(this::dueSinceMs));
+        Set<String> busy = new HashSet<>();
+        heard.values()
+                .forEach(
+                        last ->
+                                last.running()
+                                        .keySet()
+                                        .forEach(
+                                                job -> busy.add(BackupPlan.turnOf(job.subject()))));
+        Map<String, Integer> lanes = new HashMap<>();
+        own.running().keySet().forEach(job -> lanes.merge(job.lane(), 1, Integer::sum));
+        List<BackupPlan.Due> picked = new ArrayList<>();
+        long nowMs = monotonicMs.getAsLong();
+        for (BackupPlan.Due due : all) {
+            JobId id = due.id();
+            boolean unheard =
+                    !hasHeardAll()
+                            && due.holder()
+                                    .filter(holder -> !heard.containsKey(holder))
+                                    .isPresent();
+            if (unheard
+                    || dueSinceMs(due) > nowMs
+                    || lanes.getOrDefault(id.lane(), 0) >= due.width()
+                    || !busy.add(BackupPlan.turnOf(id.subject()))) {
+                continue;
+            }
+            lanes.merge(id.lane(), 1, Integer::sum);
+            if (ready.test(due)) {
+                picked.add(due);
+                own.running().put(id, new JobProgress(worker, 0, 0, Optional.empty()));
+                awaiting(id.subject()).forEach(each -> each.given().set(true));
+            }
+        }
+        return picked;
+    }
+
+    private long dueSinceMs(BackupPlan.Due due) {
+        Outcome last = outcomes.get(due.id().subject());
+        return last == null || awaiting(due.id().subject()).findAny().isPresent()
+                ? Long.MIN_VALUE
+                : last.atMs() + Math.max(last.retryMs(), due.pauseMs());
+    }
+
+    private Stream<Awaited> awaiting(String subject) {
+        return awaited.stream().filter(each -> each.subject().equals(subject));
+    }
+
+    /** It was picked, but is not running. */
+    synchronized void giveBack(String worker, JobId job) {
+        Optional.ofNullable(heard.get(worker))
+                .ifPresent(
+                        own ->
+                                own.running()
+                                        .keySet()
+                                        .removeIf(each -> each.subject().equals(job.subject())));
+        tell();
+    }
+
+    synchronized void ended(String worker, JobId job, Optional<Problem> problem, String answer) {
+        giveBack(worker, job);
+        long lastRetryMs =
+                Optional.ofNullable(outcomes.get(job.subject())).map(Outcome::retryMs).orElse(0L);
+        long retryMs =
+                problem.isEmpty()
+                        ? 0
+                        : Math.min(LAST_RETRY_MS, Math.max(FIRST_RETRY_MS, 2 * lastRetryMs));
+        outcomes.put(job.subject(), new Outcome(monotonicMs.getAsLong(), retryMs, problem));
+        awaiting(job.subject())
+                .filter(each -> each.given().get())
+                .forEach(
+                        each ->
+                                problem.ifPresentOrElse(
+                                        failure ->
+                                                each.answer()
+                                                        .completeExceptionally(
+                                                                Problems.thrown(failure)),
+                                        () -> each.answer().complete(answer)));
+    }
+}

@@ -1,0 +1,35 @@
+package io.mirach.server.metadata;
+
+import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
+import io.mirach.protocol.MirachException;
+import io.mirach.server.metadata.backup.BackupChange;
+
+/** A change of the records of backups, and of the volumes that it concerns. */
+public record BackupCommand(BackupChange change) implements MetaCommand {
+    @Override
+    public int level() {
+        return ClusterLevel.BACKUPS;
+    }
+
+    @Override
+    public MetaTransition apply(MetaState state, ClusterImage image) {
+        BackupEdit edit = new BackupEdit(state);
+        try {
+            return edit.done(change.applyTo(edit));
+        } catch (MirachException e) {
+            return MetaTransition.refuse(state, e.code(), e.getMessage(), e.remedy());
+        }
+    }
+
+    /** A backup's header may name another project, which the audit log would show to a tenant. */
+    @Override
+    public String described() {
+        return change instanceof BackupChange.Follow follow
+                ? "from "
+                        + follow.store()
+                        + ": "
+                        + follow.targets().stream().map(target -> target.backup().id()).toList()
+                : MetaCommandCodec.describe(this);
+    }
+}

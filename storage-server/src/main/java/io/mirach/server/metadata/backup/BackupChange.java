@@ -1,0 +1,266 @@
+package io.mirach.server.metadata.backup;
+
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.mirach.admin.backup.work.JobStep;
+import io.mirach.model.PlacementGroupId;
+import io.mirach.model.VolumeId;
+import io.mirach.model.backup.Backup;
+import io.mirach.model.backup.BackupId;
+import io.mirach.model.backup.BackupRule;
+import io.mirach.model.backup.BackupStore;
+import io.mirach.model.backup.WrappedKey;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+
+/** A change of backups, as it is logged. The ids of new chains follow from a random seed in it. */
+@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "kind")
+@JsonSubTypes({
+    @JsonSubTypes.Type(value = BackupChange.AddStore.class, name = "add-store"),
+    @JsonSubTypes.Type(value = BackupChange.RemoveStore.class, name = "remove-store"),
+    @JsonSubTypes.Type(value = BackupChange.SetSchedule.class, name = "set-schedule"),
+    @JsonSubTypes.Type(value = BackupChange.Unschedule.class, name = "unschedule"),
+    @JsonSubTypes.Type(value = BackupChange.OrderBackup.class, name = "order-backup"),
+    @JsonSubTypes.Type(value = BackupChange.Demote.class, name = "demote"),
+    @JsonSubTypes.Type(value = BackupChange.Begin.class, name = "begin"),
+    @JsonSubTypes.Type(value = BackupChange.Attempt.class, name = "attempt"),
+    @JsonSubTypes.Type(value = BackupChange.RemoveChain.class, name = "remove-chain"),
+    @JsonSubTypes.Type(value = BackupChange.RemoveBackup.class, name = "remove-backup"),
+    @JsonSubTypes.Type(value = BackupChange.OrderVerification.class, name = "order-verification"),
+    @JsonSubTypes.Type(value = BackupChange.OrderSweep.class, name = "order-sweep"),
+    @JsonSubTypes.Type(value = BackupChange.Follow.class, name = "follow"),
+    @JsonSubTypes.Type(value = BackupChange.Promote.class, name = "promote"),
+    @JsonSubTypes.Type(value = BackupChange.StopFollowing.class, name = "stop-following"),
+    @JsonSubTypes.Type(value = BackupChange.AddKey.class, name = "add-key"),
+    @JsonSubTypes.Type(value = BackupChange.CheckKey.class, name = "check-key"),
+    @JsonSubTypes.Type(value = BackupChange.RotateKey.class, name = "rotate-key"),
+    @JsonSubTypes.Type(value = BackupChange.OrderErasure.class, name = "order-erasure"),
+    @JsonSubTypes.Type(value = BackupChange.ConfirmErasure.class, name = "confirm-erasure"),
+    @JsonSubTypes.Type(value = BackupChange.Reported.class, name = "reported")
+})
+public sealed interface BackupChange {
+    /** Returns the reply's id, or 0. */
+    long applyTo(Edit edit);
+
+    /**
+     * A volume that is to get a backup's content.
+     *
+     * @param existing empty for a new one, which gets the name, project and slots
+     */
+    record Target(
+            Backup backup,
+            Optional<VolumeId> existing,
+            String name,
+            String project,
+            List<PlacementGroupId> slots) {}
+
+    record AddStore(BackupStore store) implements BackupChange {
+        @Override
+        public long applyTo(Edit edit) {
+            ChainChanges.addStore(edit, store);
+            return 0;
+        }
+    }
+
+    record RemoveStore(String name) implements BackupChange {
+        @Override
+        public long applyTo(Edit edit) {
+            ChainChanges.removeStore(edit, name);
+            return 0;
+        }
+    }
+
+    /** Reply: the schedule's id. */
+    record SetSchedule(
+            List<VolumeId> volumes,
+            String store,
+            List<BackupRule> rules,
+            boolean newChain,
+            long atMs,
+            UUID seed)
+            implements BackupChange {
+        @Override
+        public long applyTo(Edit edit) {
+            return ScheduleChanges.set(edit, this);
+        }
+    }
+
+    record Unschedule(UUID chain) implements BackupChange {
+        @Override
+        public long applyTo(Edit edit) {
+            ScheduleChanges.unschedule(edit, chain);
+            return 0;
+        }
+    }
+
+    /** Reply: the chain's last number. */
+    record OrderBackup(UUID chain) implements BackupChange {
+        @Override
+        public long applyTo(Edit edit) {
+            return ScheduleChanges.wish(edit, chain);
+        }
+    }
+
+    record Demote(VolumeId volume, boolean demoted) implements BackupChange {
+        @Override
+        public long applyTo(Edit edit) {
+            ScheduleChanges.demote(edit, volume, demoted);
+            return 0;
+        }
+    }
+
+    /** Takes the snapshots of a backup, if one is due. */
+    record Begin(long schedule, long atMs, UUID seed) implements BackupChange {
+        @Override
+        public long applyTo(Edit edit) {
+            RunChanges.begin(edit, schedule, atMs, seed);
+            return 0;
+        }
+    }
+
+    /** Reply: the attempt after the last one. */
+    record Attempt(long schedule, long last, String worker) implements BackupChange {
+        @Override
+        public long applyTo(Edit edit) {
+            return RunChanges.attempt(edit, schedule, last, worker);
+        }
+    }
+
+    record RemoveChain(UUID chain, long atMs) implements BackupChange {
+        @Override
+        public long applyTo(Edit edit) {
+            ChainChanges.removeChain(edit, chain, atMs);
+            return 0;
+        }
+    }
+
+    record RemoveBackup(BackupId backup, long atMs) implements BackupChange {
+        @Override
+        public long applyTo(Edit edit) {
+            ChainChanges.removeBackup(edit, backup, atMs);
+            return 0;
+        }
+    }
+
+    record OrderVerification(BackupId backup) implements BackupChange {
+        @Override
+        public long applyTo(Edit edit) {
+            ChainChanges.verify(edit, backup);
+            return 0;
+        }
+    }
+
+    record OrderSweep(UUID chain) implements BackupChange {
+        @Override
+        public long applyTo(Edit edit) {
+            ChainChanges.sweep(edit, chain);
+            return 0;
+        }
+    }
+
+    /** Reply: the follower's id. */
+    record Follow(String store, boolean standby, List<Target> targets, long atMs)
+            implements BackupChange {
+        @Override
+        public long applyTo(Edit edit) {
+            return FollowerChanges.begin(edit, this);
+        }
+    }
+
+    /** Refused unless the standby holds the backups of these numbers. */
+    record Promote(long id, List<Long> numbers, long atMs, UUID seed) implements BackupChange {
+        @Override
+        public long applyTo(Edit edit) {
+            FollowerChanges.promote(edit, this);
+            return 0;
+        }
+    }
+
+    record StopFollowing(long id) implements BackupChange {
+        @Override
+        public long applyTo(Edit edit) {
+            FollowerChanges.stop(edit, id);
+            return 0;
+        }
+    }
+
+    record AddKey(String project, Optional<VolumeId> volume, WrappedKey sample)
+            implements BackupChange {
+        @Override
+        public long applyTo(Edit edit) {
+            KeyChanges.add(edit, this);
+            return 0;
+        }
+    }
+
+    record CheckKey(String name, String check) implements BackupChange {
+        @Override
+        public long applyTo(Edit edit) {
+            KeyChanges.check(edit, name, check);
+            return 0;
+        }
+    }
+
+    record RotateKey(WrappedKey sample) implements BackupChange {
+        @Override
+        public long applyTo(Edit edit) {
+            edit.set(edit.backups().with(edit.backups().key(sample.key()).rotated(sample)));
+            return 0;
+        }
+    }
+
+    /** Of a volume with that name, or else of the project. Reply: the erasure's id. */
+    record OrderErasure(
+            String project,
+            Optional<VolumeId> volume,
+            Optional<String> name,
+            String actor,
+            long atMs)
+            implements BackupChange {
+        @Override
+        public long applyTo(Edit edit) {
+            return KeyChanges.orderErasure(edit, this);
+        }
+    }
+
+    /** These keys are gone. With the last of them the erasure is done. */
+    record ConfirmErasure(
+            long id, Map<String, Map<String, String>> answers, String actor, long atMs)
+            implements BackupChange {
+        @Override
+        public long applyTo(Edit edit) {
+            KeyChanges.confirmErasure(edit, this);
+            return 0;
+        }
+    }
+
+    /** A worker's step. Backups expire only if the clocks can be trusted. */
+    record Reported(String worker, JobStep step, long atMs, boolean expires)
+            implements BackupChange {
+        @Override
+        public long applyTo(Edit edit) {
+            if (step instanceof JobStep.Wrapped done) {
+                KeyChanges.wrapped(edit, done);
+            } else if (step instanceof JobStep.Uploaded done) {
+                RunChanges.uploaded(edit, done);
+            } else if (step instanceof JobStep.Complete done) {
+                RunChanges.complete(edit, done);
+            } else if (step instanceof JobStep.Published done) {
+                RunChanges.published(edit, done, expires);
+            } else if (step instanceof JobStep.Abandoned done) {
+                RunChanges.abandoned(edit, done);
+            } else if (step instanceof JobStep.ChoreDone done) {
+                ChainChanges.done(edit, done, atMs);
+            } else if (step instanceof JobStep.Claimed done) {
+                FollowerChanges.claim(edit, done, worker);
+            } else if (step instanceof JobStep.Applied done) {
+                FollowerChanges.applied(edit, done, atMs);
+            } else {
+                FollowerChanges.unrestorable(edit, (JobStep.Unrestorable) step);
+            }
+            return 0;
+        }
+    }
+}

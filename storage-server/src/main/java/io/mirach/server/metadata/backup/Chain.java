@@ -1,0 +1,230 @@
+package io.mirach.server.metadata.backup;
+
+import io.mirach.model.Volume;
+import io.mirach.model.VolumeId;
+import io.mirach.model.backup.BackupRule;
+import io.mirach.model.backup.ChainKey;
+import io.mirach.model.backup.ChainTerms;
+import io.mirach.model.backup.HeldBackup;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.LongPredicate;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * The backups of one volume in one store.
+ *
+ * @param name of the volume, now or at last
+ * @param lastNumber that a backup was begun with
+ * @param kept the oldest first
+ * @param base what the next backup builds on
+ * @param rewrite regions that the next backup writes whole
+ * @param expired backups whose manifests are still to be deleted
+ * @param verifying the backup that somebody wants verified
+ */
+public record Chain(
+        UUID id,
+        String store,
+        VolumeId volume,
+        String name,
+        String project,
+        ChainTerms terms,
+        Phase phase,
+        Optional<ChainKey> key,
+        long lastNumber,
+        List<Kept> kept,
+        Optional<HeldBackup> base,
+        List<Integer> rewrite,
+        Optional<Split> split,
+        List<Long> expired,
+        Optional<Long> verifying,
+        Daily shares,
+        Daily sweeps) {
+
+    public enum Phase {
+        SCHEDULED,
+        ENDED,
+        /** The meta group was recovered, so {@code kept} may be out of date: no upkeep. */
+        FROZEN,
+        REMOVING
+    }
+
+    /**
+     * @param ordered whether a person asked for it
+     */
+    public record Kept(
+            long number,
+            long takenAtMs,
+            long sizeBytes,
+            long dataBytes,
+            long addedBytes,
+            long lockedUntilMs,
+            boolean ordered,
+            long verifiedAtMs,
+            boolean damaged) {
+        Kept found(long atMs, boolean unsound) {
+            return new Kept(
+                    number,
+                    takenAtMs,
+                    sizeBytes,
+                    dataBytes,
+                    addedBytes,
+                    lockedUntilMs,
+                    ordered,
+                    atMs,
+                    unsound);
+        }
+    }
+
+    /**
+     * A standby of this chain was promoted.
+     *
+     * @param common what it held then, which makes failing back cheap
+     */
+    public record Split(UUID successor, Optional<HeldBackup> common) {}
+
+    /**
+     * How often a chore was done, and when last.
+     *
+     * @param atMs 0 if it is ordered
+     */
+    public record Daily(long count, long atMs) {
+        private static final long DAY_MS = 24 * 3600 * 1000;
+
+        public boolean dueAt(long nowMs) {
+            return Math.abs(nowMs - atMs) >= DAY_MS;
+        }
+
+        Daily ordered() {
+            return new Daily(count, 0);
+        }
+    }
+
+    static Chain begun(UUID id, String store, Volume volume, ChainTerms terms) {
+        Daily never = new Daily(0, terms.begunAtMs());
+        return new Chain(
+                id,
+                store,
+                volume.id(),
+                volume.name(),
+                volume.project(),
+                terms,
+                Phase.SCHEDULED,
+                Optional.empty(),
+                0,
+                List.of(),
+                Optional.empty(),
+                List.of(),
+                Optional.empty(),
+                List.of(),
+                Optional.empty(),
+                never,
+                never);
+    }
+
+    public Optional<Kept> newest() {
+        return kept.isEmpty() ? Optional.empty() : Optional.of(kept.get(kept.size() - 1));
+    }
+
+    /** Fails with NO_SUCH_BACKUP. */
+    public Kept backup(long number) {
+        return kept.stream()
+                .filter(each -> each.number() == number)
+                .findFirst()
+                .orElseThrow(
+                        () ->
+                                Backups.missing(
+                                        "backup " + number + " of " + name, "mirach backup ls"));
+    }
+
+    /** The snapshots that it needs between its backups. */
+    Stream<HeldBackup> held() {
+        return Stream.concat(base.stream(), split.flatMap(Split::common).stream());
+    }
+
+    /** All of a chain that can change. */
+    static final class Draft {
+        String name;
+        Phase phase;
+        Optional<ChainKey> key;
+        long lastNumber;
+        final List<Kept> kept;
+        Optional<HeldBackup> base;
+        final Set<Integer> rewrite;
+        Optional<Split> split;
+        final List<Long> expired;
+        Optional<Long> verifying;
+        Daily shares;
+        Daily sweeps;
+
+        private Draft(Chain chain) {
+            name = chain.name;
+            phase = chain.phase;
+            key = chain.key;
+            lastNumber = chain.lastNumber;
+            kept = new ArrayList<>(chain.kept);
+            base = chain.base;
+            rewrite = new TreeSet<>(chain.rewrite);
+            split = chain.split;
+            expired = new ArrayList<>(chain.expired);
+            verifying = chain.verifying;
+            shares = chain.shares;
+            sweeps = chain.sweeps;
+        }
+
+        /** What is left out of {@code expired} is found by a sweep. */
+        void expire(Predicate<Kept> which) {
+            kept.stream()
+                    .filter(which)
+                    .limit(BackupRule.MAX_BACKUPS - expired.size())
+                    .forEach(each -> expired.add(each.number()));
+            kept.removeIf(which);
+        }
+
+        void spoil(LongPredicate numbers) {
+            kept.replaceAll(
+                    each ->
+                            numbers.test(each.number())
+                                    ? each.found(each.verifiedAtMs(), true)
+                                    : each);
+        }
+
+        void remove() {
+            phase = Phase.REMOVING;
+            key = Optional.empty();
+            kept.clear();
+            expired.clear();
+            verifying = Optional.empty();
+            sweeps = sweeps.ordered();
+        }
+    }
+
+    Chain edited(Consumer<Draft> change) {
+        Draft d = new Draft(this);
+        change.accept(d);
+        return new Chain(
+                id,
+                store,
+                volume,
+                d.name,
+                project,
+                terms,
+                d.phase,
+                d.key,
+                d.lastNumber,
+                List.copyOf(d.kept),
+                d.base,
+                List.copyOf(d.rewrite),
+                d.split,
+                List.copyOf(d.expired),
+                d.verifying,
+                d.shares,
+                d.sweeps);
+    }
+}

@@ -1,0 +1,157 @@
+package io.mirach.server.metadata.backup;
+
+import io.mirach.model.ClusterImage;
+import io.mirach.model.Lifecycle;
+import io.mirach.model.Snapshot;
+import io.mirach.model.Volume;
+import io.mirach.model.VolumeLabels;
+import io.mirach.model.backup.Backup;
+import io.mirach.model.backup.ChainTerms;
+import io.mirach.model.backup.SavedVolume;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * Hands a follower's volumes to their users. Each step follows from the entry that ends the one
+ * before, so it needs no worker, and no leader that remembers it.
+ */
+final class Opening {
+    private static final int REMEMBERED_RESTORES = 1000;
+
+    private Opening() {}
+
+    static void advance(Edit edit, long id) {
+        Follower follower = edit.backups().followers().get(id);
+        if (follower != null
+                && isAtRest(edit.image(), follower)
+                && edit.tries(() -> step(edit, follower))) {
+            advance(edit, id);
+        }
+    }
+
+    private static boolean isAtRest(ClusterImage image, Follower follower) {
+        return switch (follower.phase()) {
+            case FOLLOWING, OVER, SUSPENDED -> false;
+            case FENCING, ROLLING_BACK, SHRINKING ->
+                    FollowerChanges.isSettled(image, follower.volumes())
+                            && follower.volumes().stream()
+                                    .allMatch(volume -> image.accessTo(volume).admitted());
+        };
+    }
+
+    private static void step(Edit edit, Follower follower) {
+        if (follower.phase() == Follower.Phase.SHRINKING) {
+            open(edit, follower);
+            return;
+        }
+        boolean fenced = follower.phase() == Follower.Phase.FENCING;
+        for (Follower.Member member : follower.members()) {
+            // If a fallback could not be taken, nothing was written.
+            member.content()
+                    .whole()
+                    .flatMap(edit.volume(member.volume())::snapshot)
+                    .filter(Snapshot::visible)
+                    .ifPresent(
+                            whole -> {
+                                if (fenced) {
+                                    edit.rollBack(
+                                            member.volume(),
+                                            whole.id(),
+                                            Optional.empty(),
+                                            whole.createdAtMs());
+                                } else {
+                                    edit.resize(
+                                            member.volume(),
+                                            member.content().checked()
+                                                    ? member.content().backup().volume().sizeBytes()
+                                                    : whole.sizeBytes());
+                                }
+                            });
+        }
+        edit.set(
+                edit.backups()
+                        .with(
+                                follower.in(
+                                        fenced
+                                                ? Follower.Phase.ROLLING_BACK
+                                                : Follower.Phase.SHRINKING)));
+    }
+
+    private static void open(Edit edit, Follower follower) {
+        for (Follower.Member member : follower.members()) {
+            member.content()
+                    .base()
+                    .ifPresent(base -> edit.dropSnapshot(member.volume(), base.snapshot()));
+            if (follower.standby()
+                    ? member.content().whole().isEmpty()
+                    : follower.problem().isPresent()) {
+                edit.delete(member.volume());
+            } else {
+                restoreSettings(edit, member);
+            }
+        }
+        if (follower.standby()) {
+            edit.set(edit.backups().without(follower));
+            follower.promotion().ifPresent(promotion -> beginChains(edit, follower, promotion));
+            return;
+        }
+        List<Follower> over =
+                edit.backups().followers().values().stream()
+                        .filter(each -> each.phase() == Follower.Phase.OVER)
+                        .toList();
+        if (over.size() >= REMEMBERED_RESTORES) {
+            edit.set(edit.backups().without(over.get(0)));
+        }
+        edit.set(edit.backups().with(follower.in(Follower.Phase.OVER)));
+    }
+
+    static void restoreSettings(Edit edit, Follower.Member member) {
+        Volume volume = edit.volume(member.volume());
+        SavedVolume saved = member.content().backup().volume();
+        Lifecycle life = volume.lifecycle().scheduled(member.snapshots());
+        edit.put(
+                volume.withLimits(saved.limits())
+                        .with(
+                                member.content().checked()
+                                        ? life.with(
+                                                new VolumeLabels(
+                                                        volume.project(), saved.labels().tags()))
+                                        : life));
+    }
+
+    /** Their first backups are taken before anybody can write. */
+    private static void beginChains(Edit edit, Follower follower, Follower.Promotion promotion) {
+        List<UUID> chains = new ArrayList<>();
+        for (Follower.Member member : follower.members()) {
+            Volume volume = edit.volume(member.volume());
+            Backup held = member.content().backup();
+            KeyChanges.adopt(edit, volume, held);
+            // Without a key it is listed among the volumes that have no backups.
+            edit.backups()
+                    .keyFor(volume)
+                    .ifPresent(
+                            key ->
+                                    chains.add(
+                                            ScheduleChanges.begin(
+                                                    edit,
+                                                    follower.store(),
+                                                    volume,
+                                                    new ChainTerms(
+                                                            promotion.atMs(),
+                                                            held.terms().regionBytes(),
+                                                            key.name(),
+                                                            key.volume().isPresent(),
+                                                            Optional.of(held.id())),
+                                                    promotion.seed())));
+        }
+        long schedule =
+                ScheduleChanges.add(
+                        edit,
+                        follower.store(),
+                        chains,
+                        follower.members().get(0).content().backup().rules());
+        edit.tries(() -> RunChanges.begin(edit, schedule, promotion.atMs(), promotion.seed()));
+    }
+}
