@@ -61,7 +61,7 @@ public abstract class ChangeCommand implements Callable<Integer> {
     private Optional<OrderlyEnd> end = Optional.empty();
 
     @Override
-    public final Integer call() throws InterruptedException {
+    public Integer call() throws InterruptedException {
         PrintWriter out = spec.commandLine().getOut();
         // Made first, so that a wrong argument is told before a missing cluster.
         List<AdminCall> calls = requests();

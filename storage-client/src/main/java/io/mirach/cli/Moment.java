@@ -21,6 +21,18 @@ public final class Moment {
 
     private Moment() {}
 
+    /** {@code 15m}: so long ago; else as {@link #parse} reads it. */
+    public static long pastMs(String option, String text, long nowMs) {
+        if (isOne(text)) {
+            return parse(option, text).toEpochMilli();
+        }
+        try {
+            return nowMs - TimeSpan.parse(option, text).toMillis();
+        } catch (MirachException neither) {
+            throw neither.withRemedy("write e.g. 15m for so long ago, or 2027-01-31T18:00+01:00");
+        }
+    }
+
     /** Whether this is meant for a date, not for so long ago. */
     public static boolean isOne(String text) {
         return text.strip().matches("[0-9]{4}-.*");

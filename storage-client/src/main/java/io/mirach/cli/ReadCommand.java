@@ -6,6 +6,7 @@ import com.fasterxml.jackson.dataformat.yaml.YAMLGenerator;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
+import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
@@ -13,6 +14,7 @@ import java.io.StringWriter;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.Supplier;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -61,6 +63,11 @@ public abstract class ReadCommand<T> implements Callable<Integer> {
 
     protected abstract void print(T answer, PrintWriter out);
 
+    /** How to get the answer, if these arguments need no cluster. */
+    protected Optional<Supplier<T>> withoutCluster() {
+        return Optional.empty();
+    }
+
     /** What to exit with when the answer came. */
     protected ExitCode exitCode(T answer) {
         return ExitCode.OK;
@@ -76,6 +83,15 @@ public abstract class ReadCommand<T> implements Callable<Integer> {
         Duration interval =
                 watch.map(text -> TimeSpan.parseSeconds("--watch", text)).orElse(Duration.ZERO);
         AdminCall call = request();
+        Optional<Supplier<T>> alone = withoutCluster();
+        if (alone.isPresent()) {
+            if (api.curl || watch.isPresent()) {
+                throw new MirachException(
+                        ErrorCode.INVALID_ARGUMENT, "--curl and --watch need a cluster");
+            }
+            show(alone.get().get(), out);
+            return ExitCode.OK.number();
+        }
         if (api.curl) {
             out.println(ApiOptions.asCurl(api.choice(), call));
             out.flush();

@@ -73,7 +73,11 @@ final class DraftFolder implements AutoCloseable {
         FileChannel channel;
         try {
             channel =
-                    FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+                    FileChannel.open(
+                            file,
+                            StandardOpenOption.CREATE_NEW,
+                            StandardOpenOption.READ,
+                            StandardOpenOption.WRITE);
         } catch (NoSuchFileException taken) {
             return Optional.empty();
         } catch (IOException e) {

@@ -26,7 +26,7 @@ import picocli.CommandLine.Spec;
                     + " VOLUME_IN_USE while somebody may. A snapshot can be written at any time. A"
                     + " file of format raw has holes where nothing was written.",
             "The format backup has a digest of the content, and can be what changed since another"
-                    + " snapshot (--from); see docs/backup.md.",
+                    + " snapshot (--from); see docs/export-files.md.",
             "The file has its name only when it is whole. A block device must be at least as large"
                     + " as the volume; it gets the volume's zeroes, too."
         },

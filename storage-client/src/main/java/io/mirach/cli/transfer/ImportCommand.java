@@ -24,7 +24,7 @@ import picocli.CommandLine.Spec;
             "Make a volume from the image of a disk, or bring one up to date from a backup.",
             "What is zero in it takes no space. If it fails, or is told to end, the volume is"
                     + " removed again.",
-            "A backup (docs/backup.md) that was exported with --from is applied to a volume that"
+            "A backup (docs/export-files.md) that was exported with --from is applied to a volume that"
                     + " holds what it was made from, which is checked. Afterwards the volume has a"
                     + " snapshot of the same name as the one that was exported.",
             "The formats qcow2, vmdk, vhd, vhdx, vdi, qed and ova need qemu-img; compressed images"

@@ -5,7 +5,6 @@ import io.mirach.admin.AdminClient;
 import io.mirach.admin.Routes;
 import io.mirach.admin.SnapshotView;
 import io.mirach.cli.Moment;
-import io.mirach.cli.TimeSpan;
 import io.mirach.cli.Wording;
 import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotName;
@@ -28,22 +27,10 @@ final class TimeTravel {
     /** The newest snapshot that is not from after the moment that an option names. */
     static SnapshotName choose(
             AdminClient client, String volume, String option, String text, long nowMs) {
-        long atMs = momentMs(option, text, nowMs);
+        long atMs = Moment.pastMs(option, text, nowMs);
         // From here on the name means this volume.
         client.volume(VolumeCommands.checkedName(volume));
         return newestAt(volume, client.snapshots(volume), atMs);
-    }
-
-    /** {@code 15m}: so long ago; else as {@link Moment} reads it. */
-    static long momentMs(String option, String text, long nowMs) {
-        if (Moment.isOne(text)) {
-            return Moment.parse(option, text).toEpochMilli();
-        }
-        try {
-            return nowMs - TimeSpan.parse(option, text).toMillis();
-        } catch (MirachException neither) {
-            throw neither.withRemedy("write e.g. 15m for so long ago, or 2027-01-31T18:00+01:00");
-        }
     }
 
     static SnapshotName newestAt(String volume, List<SnapshotView> snapshots, long atMs) {

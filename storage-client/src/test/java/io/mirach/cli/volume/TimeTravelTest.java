@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mirach.admin.SnapshotView;
 import io.mirach.cli.CliOnFakeServer;
 import io.mirach.cli.CliRun;
+import io.mirach.cli.Moment;
 import io.mirach.model.Protection;
 import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotName;
@@ -38,7 +39,7 @@ class TimeTravelTest extends CliOnFakeServer {
     @ParameterizedTest
     @CsvSource({"15m, 1799999100000", "2d, 1799827200000", "2027-01-15T07:00, 1799996400000"})
     void momentsArePointsInTimeOrSoLongAgo(String text, long expected) {
-        assertThat(TimeTravel.momentMs("--to", text, NOW)).isEqualTo(expected);
+        assertThat(Moment.pastMs("--to", text, NOW)).isEqualTo(expected);
     }
 
     @Test

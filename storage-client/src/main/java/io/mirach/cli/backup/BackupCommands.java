@@ -1,0 +1,286 @@
+package io.mirach.cli.backup;
+
+import io.mirach.admin.AdminCall;
+import io.mirach.admin.AdminClient;
+import io.mirach.admin.backup.BackupClient;
+import io.mirach.admin.backup.BackupPaths;
+import io.mirach.admin.backup.BackupView;
+import io.mirach.admin.backup.ChainView;
+import io.mirach.cli.ChangeCommand;
+import io.mirach.model.backup.BackupId;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import java.io.PrintWriter;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code mirach backup}. */
+@Command(
+        name = "backup",
+        description = "Encrypted backups outside the cluster, and their restores.",
+        synopsisSubcommandLabel = "COMMAND",
+        subcommands = {
+            BackupScheduleCommand.class,
+            BackupCommands.Now.class,
+            BackupListCommand.class,
+            BackupRestoreCommand.class,
+            RestoreCommands.Ls.class,
+            RestoreCommands.Cancel.class,
+            BackupCommands.Verify.class,
+            BackupCommands.SweepNow.class,
+            BackupCommands.Rm.class
+        })
+final class BackupCommands {
+    /** A command for chains that this cluster has made. It asks for their ids first. */
+    abstract static class OfChains extends ChangeCommand {
+        @Parameters(paramLabel = Source.LABEL, description = Source.HELP)
+        String source = "";
+
+        final Source source() {
+            return Source.parse(source);
+        }
+
+        @Override
+        protected List<AdminCall> requests() {
+            source();
+            return List.of(AdminCall.get(BackupPaths.CHAINS));
+        }
+    }
+
+    /** That of a number, else the newest. */
+    private static BackupView backup(BackupClient client, ChainView chain, Optional<Long> number) {
+        Optional<BackupView> found =
+                number.isEmpty()
+                        ? chain.newest()
+                        : client.backups(chain.id()).stream()
+                                .filter(backup -> backup.number() == number.get())
+                                .findFirst();
+        return found.orElseThrow(
+                () ->
+                        new MirachException(
+                                        ErrorCode.NO_SUCH_BACKUP,
+                                        Source.of(chain)
+                                                + " has no backup "
+                                                + number.map(String::valueOf).orElse("yet"))
+                                .withRemedy("mirach backup ls " + Source.of(chain)));
+    }
+
+    @Command(
+            name = "now",
+            description = {
+                "Back a volume up at once, with the others of its schedule.",
+                "The backup is kept and locked as the rule with the shortest period says."
+            },
+            footer = {"", "Example:", "  mirach backup now vm1"})
+    static final class Now extends OfChains {
+        @Option(names = "--no-wait", description = "Only order it.")
+        boolean noWait;
+
+        @Override
+        protected String check(AdminClient client) {
+            return "back up "
+                    + source().scheduled(new BackupClient(client).chains()).stream()
+                            .map(Source::of)
+                            .collect(Collectors.joining(", "));
+        }
+
+        @Override
+        protected void change(AdminClient client, PrintWriter out) throws InterruptedException {
+            BackupClient backups = new BackupClient(client);
+            List<ChainView> ordered =
+                    source().scheduled(backups.chains()).stream()
+                            .map(chain -> backups.backUp(chain.id()))
+                            .toList();
+            leaves("the backup goes on; see 'mirach backup ls'");
+            for (ChainView chain : ordered) {
+                out.println(
+                        noWait
+                                ? "ordered a backup of " + Source.of(chain)
+                                : new JobWatch(spec, backups).backup(chain, chain.lastNumber()));
+            }
+        }
+    }
+
+    @Command(
+            name = "verify",
+            description = {
+                "Have a worker read a whole backup, and compare its digests.",
+                "The next backup stores again what is found damaged."
+            },
+            footer = {
+                "",
+                "Examples:",
+                "  mirach backup verify vm1",
+                "  mirach backup verify paris/vm1 --number 12"
+            })
+    static final class Verify extends OfChains {
+        @Option(
+                names = "--number",
+                paramLabel = "N",
+                description = "Which backup. Default: the newest.")
+        Optional<Long> number = Optional.empty();
+
+        @Option(names = "--no-wait", description = "Only order it.")
+        boolean noWait;
+
+        @Override
+        protected String check(AdminClient client) {
+            BackupClient backups = new BackupClient(client);
+            ChainView chain = source().one(backups, Source::hasSchedule);
+            return "verify backup "
+                    + backup(backups, chain, number).number()
+                    + " of "
+                    + Source.of(chain);
+        }
+
+        @Override
+        protected void change(AdminClient client, PrintWriter out) throws InterruptedException {
+            BackupClient backups = new BackupClient(client);
+            ChainView chain = source().one(backups, Source::hasSchedule);
+            BackupView before = backup(backups, chain, number);
+            String what = "backup " + before.number() + " of " + Source.of(chain);
+            backups.verify(new BackupId(chain.id(), before.number()));
+            if (noWait) {
+                out.println("ordered the verification of " + what);
+                return;
+            }
+            Supplier<BackupView> current =
+                    () -> backup(backups, chain, Optional.of(before.number()));
+            new JobWatch(spec, backups)
+                    .upkeep(
+                            "verifying",
+                            chain,
+                            now -> current.get().verifiedAtMs() != before.verifiedAtMs());
+            if (current.get().damaged()) {
+                throw new MirachException(ErrorCode.BACKUP_DAMAGED, what + " is damaged")
+                        .withRemedy(
+                                Source.hasSchedule(chain)
+                                        ? "take a sound one: mirach backup now " + Source.of(chain)
+                                        : "look for a sound one: mirach backup ls "
+                                                + Source.of(chain));
+            }
+            out.println(what + " is sound");
+        }
+    }
+
+    @Command(
+            name = "sweep",
+            description = {
+                "Free space in a store now, as happens daily.",
+                "A sweep lists the objects that no backup needs, and the next one deletes them. Another cluster that still reads an expired backup then fails."
+            },
+            footer = {"", "Example:", "  mirach backup sweep vm1"})
+    static final class SweepNow extends OfChains {
+        @Option(names = "--no-wait", description = "Only order it.")
+        boolean noWait;
+
+        @Override
+        protected String check(AdminClient client) {
+            source().chains(new BackupClient(client));
+            return "sweep " + source;
+        }
+
+        @Override
+        protected void change(AdminClient client, PrintWriter out) throws InterruptedException {
+            BackupClient backups = new BackupClient(client);
+            for (ChainView chain : source().chains(backups)) {
+                String what = "chain " + chain.id() + " of " + Source.of(chain);
+                if (chain.state() == ChainView.State.REMOVING) {
+                    out.println(what + " is being removed");
+                    continue;
+                }
+                backups.sweep(chain.id());
+                if (!noWait) {
+                    new JobWatch(spec, backups).upkeep("sweeping", chain, now -> !now.upkeep());
+                }
+                out.println((noWait ? "ordered a sweep of " : "swept ") + what);
+            }
+        }
+    }
+
+    @Command(
+            name = "rm",
+            description = "Delete one backup, or all of a chain that has ended.",
+            footer = {
+                "",
+                "Examples:",
+                "  mirach backup rm paris/vm1 --number 12",
+                "  mirach backup rm paris/old-vm --all"
+            })
+    static final class Rm extends OfChains {
+        @Option(names = "--number", paramLabel = "N", description = "This backup.")
+        Optional<Long> number = Optional.empty();
+
+        @Option(names = "--all", description = "The chain that has ended, with all its backups.")
+        boolean all;
+
+        @Option(names = "--yes", description = "Do not ask.")
+        boolean yes;
+
+        @Override
+        protected List<AdminCall> requests() {
+            Arguments.require(
+                    all == number.isEmpty(),
+                    "give either --number or --all",
+                    "see the numbers with 'mirach backup ls " + source() + "'");
+            return super.requests();
+        }
+
+        private ChainView chain(BackupClient client) {
+            ChainView chain =
+                    source().one(
+                                    client,
+                                    its ->
+                                            all
+                                                    ? its.state() == ChainView.State.ENDED
+                                                    : its.state() != ChainView.State.REMOVING);
+            if (all && Source.hasSchedule(chain)) {
+                throw new MirachException(
+                                ErrorCode.CONFLICT, Source.of(chain) + " still has a schedule")
+                        .withRemedy(
+                                "mirach backup schedule "
+                                        + chain.volume()
+                                        + " --to "
+                                        + chain.store()
+                                        + " --off");
+            }
+            return chain;
+        }
+
+        private String what(BackupClient client, ChainView chain) {
+            return (all
+                            ? "all backups (" + chain.backups() + ") in chain " + chain.id()
+                            : "backup " + backup(client, chain, number).number())
+                    + " of "
+                    + Source.of(chain);
+        }
+
+        @Override
+        protected String check(AdminClient client) {
+            BackupClient backups = new BackupClient(client);
+            return "delete " + what(backups, chain(backups));
+        }
+
+        @Override
+        protected void change(AdminClient client, PrintWriter out) {
+            BackupClient backups = new BackupClient(client);
+            ChainView chain = chain(backups);
+            String what = what(backups, chain);
+            if (!yes) {
+                confirm("This deletes " + what + " for good.", chain.volume());
+            }
+            if (all) {
+                backups.removeChain(chain.id());
+                out.println("a worker deletes " + what + ", as soon as locks allow");
+            } else {
+                backups.remove(new BackupId(chain.id(), number.orElseThrow()));
+                out.println("deleted " + what + "; two sweeps free its space");
+            }
+        }
+    }
+}

@@ -1,0 +1,341 @@
+package io.mirach.cli.backup;
+
+import io.mirach.admin.AdminCall;
+import io.mirach.admin.AdminClient;
+import io.mirach.admin.Routes;
+import io.mirach.admin.VolumeView;
+import io.mirach.admin.backup.BackupClient;
+import io.mirach.admin.backup.BackupPaths;
+import io.mirach.admin.backup.BackupRestoreRequest;
+import io.mirach.admin.backup.RestoreView;
+import io.mirach.admin.backup.StoredChainView;
+import io.mirach.cli.ByteSize;
+import io.mirach.cli.ChangeCommand;
+import io.mirach.cli.ExitCode;
+import io.mirach.cli.MirachCommand;
+import io.mirach.cli.Moment;
+import io.mirach.cli.Wording;
+import io.mirach.model.Volume;
+import io.mirach.model.backup.Backup;
+import io.mirach.model.backup.Problem;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code mirach backup restore}. */
+@Command(
+        name = "restore",
+        description = {
+            "Make a new volume or a file of a backup, whichever cluster made it.",
+            "The volume can be used once it is complete and its digest is checked."
+        },
+        sortOptions = false,
+        footer = {
+            "",
+            "Examples:",
+            "  mirach backup restore paris/vm1",
+            "  mirach backup restore paris/db-data --at 2h db-look",
+            "  mirach backup restore --all --from paris",
+            "  mirach backup restore vm1 --from /mnt/backups --keys DIR --file vm1.raw"
+        })
+final class BackupRestoreCommand extends ChangeCommand {
+    @Parameters(index = "0", arity = "0..1", paramLabel = Source.LABEL, description = Source.HELP)
+    Optional<String> source = Optional.empty();
+
+    @Parameters(
+            index = "1",
+            arity = "0..1",
+            paramLabel = "NEW",
+            description = "The new volume's name. Default: as in the backup.")
+    Optional<String> name = Optional.empty();
+
+    @Option(
+            names = "--from",
+            paramLabel = "STORE",
+            description = "The store's name. With --file also its address, which needs no cluster.")
+    Optional<String> from = Optional.empty();
+
+    @Option(
+            names = "--at",
+            paramLabel = "TIME",
+            description =
+                    "The newest backup not from after then. 15m is so long ago, 2027-01-31T18:00 is in UTC.")
+    Optional<String> at = Optional.empty();
+
+    @Option(names = "--number", paramLabel = "N", description = "The backup of this number.")
+    Optional<Long> number = Optional.empty();
+
+    @Option(
+            names = "--project",
+            paramLabel = "PROJECT",
+            description = "Of the new volume. Default: as in the backup.")
+    Optional<String> project = Optional.empty();
+
+    @Option(
+            names = "--all",
+            description = "Every volume of the store, under its own name. It may be repeated.")
+    boolean all;
+
+    @Option(names = "--no-wait", description = "Only order it; see 'mirach backup restores'.")
+    boolean noWait;
+
+    @Option(
+            names = "--file",
+            paramLabel = "FILE",
+            description =
+                    "Write a sparse raw image instead. This command then reads the store itself.")
+    Optional<Path> file = Optional.empty();
+
+    @Option(names = "--keys", paramLabel = "DIR", description = DirectStore.KEYS_HELP)
+    Optional<Path> keys = Optional.empty();
+
+    @Option(names = "--force", description = "Replace the file if it exists.")
+    boolean force;
+
+    // Read once, so that all volumes are of the same time.
+    private Optional<Long> atMs = Optional.empty();
+
+    @Override
+    public Integer call() throws InterruptedException {
+        long nowMs = MirachCommand.contextOf(spec).clock().currentTimeMs();
+        atMs = at.map(text -> Moment.pastMs("--at", text, nowMs));
+        Arguments.require(
+                at.isEmpty() || number.isEmpty(),
+                "--at and --number both name a backup",
+                "leave one of them out");
+        if (all) {
+            Arguments.require(
+                    from.isPresent() && source.isEmpty() && number.isEmpty() && file.isEmpty(),
+                    "--all takes a store, and no volume, --number or --file",
+                    "mirach backup restore --all --from STORE");
+        } else {
+            Arguments.require(
+                    source.isPresent() && source().store().isPresent(),
+                    "name a store and a volume",
+                    "mirach backup restore STORE/VOLUME; see 'mirach backup ls'");
+        }
+        if (file.isPresent()) {
+            toFile(file.get());
+            return ExitCode.OK.number();
+        }
+        Arguments.require(
+                keys.isEmpty() && !force && !Arguments.isAddress(store()),
+                "--keys, --force and a store's address are for --file",
+                "add --file FILE; or name a store of 'mirach backup-store ls'");
+        return super.call();
+    }
+
+    private Source source() {
+        return Source.parse(source.orElseThrow()).from(from);
+    }
+
+    private String store() {
+        return from.or(() -> source().store()).orElseThrow();
+    }
+
+    private void toFile(Path target) throws InterruptedException {
+        Arguments.require(
+                name.isEmpty() && project.isEmpty() && !noWait && !api.curl,
+                "--file makes no volume",
+                "leave out NEW, --project, --no-wait and --curl");
+        FileRestore restore = new FileRestore(spec, target, force);
+        String address =
+                Arguments.isAddress(store())
+                        ? store()
+                        : StoreCommands.named(new BackupClient(api.client()), store()).address();
+        try (DirectStore store = DirectStore.open(spec, address, keys)) {
+            Backup backup = store.catalog().find(source().name(), atMs, number, Set.of());
+            String what =
+                    "backup %s of %s to %s, %s"
+                            .formatted(
+                                    backup.id().number(),
+                                    Wording.moment(backup.takenAtMs()),
+                                    target,
+                                    ByteSize.format(backup.volume().sizeBytes()));
+            PrintWriter out = spec.commandLine().getOut();
+            out.println(
+                    dryRun
+                            ? "would restore " + what + "; nothing is changed (--dry-run)"
+                            : "restored " + what + restore.write(store, backup));
+            out.flush();
+        }
+    }
+
+    private BackupRestoreRequest body(String volume) {
+        return Arguments.checked(
+                () -> new BackupRestoreRequest(store(), volume, atMs, number, name, project));
+    }
+
+    @Override
+    protected List<AdminCall> requests() {
+        return List.of(
+                all
+                        ? AdminCall.get(
+                                Routes.path(BackupPaths.STORED_CHAINS, Arguments.name(store())))
+                        : AdminCall.post(BackupPaths.RESTORES, body(source().name())));
+    }
+
+    /** Without those that were first backed up after the time asked for. */
+    private List<String> volumesOf(List<StoredChainView> chains) {
+        return chains.stream()
+                .flatMap(chain -> chain.newest().stream())
+                .filter(backup -> backup.terms().begunAtMs() <= atMs.orElse(Long.MAX_VALUE))
+                .map(backup -> backup.volume().name())
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
+    @Override
+    protected String check(AdminClient admin) {
+        BackupClient client = new BackupClient(admin);
+        if (all) {
+            return "restore from "
+                    + store()
+                    + ": "
+                    + String.join(", ", volumesOf(client.storedChains(store())));
+        }
+        Source meant = source();
+        if (client.chains().stream().noneMatch(meant::means)) {
+            List<StoredChainView> stored = client.storedChains(store());
+            if (stored.stream().noneMatch(meant::means)) {
+                throw BackupListCommand.notFound(meant, stored);
+            }
+        }
+        String target = name.orElse(meant.name());
+        if (admin.volumes().stream()
+                .anyMatch(
+                        volume ->
+                                volume.name().equals(target)
+                                        && volume.state() != Volume.State.DELETING)) {
+            throw new MirachException(
+                    ErrorCode.VOLUME_EXISTS, "there is a volume '" + target + "' already");
+        }
+        return "restore " + meant + name.map(its -> " as volume " + its).orElse("");
+    }
+
+    @Override
+    protected void change(AdminClient admin, PrintWriter out) throws InterruptedException {
+        leaves("what was ordered goes on; see 'mirach backup restores'");
+        if (all) {
+            restoreAll(admin, out);
+        } else {
+            BackupClient client = new BackupClient(admin);
+            finish(client, client.restore(body(source().name())), out);
+        }
+    }
+
+    /** One volume that fails does not hold up the others. */
+    private void restoreAll(AdminClient admin, PrintWriter out) throws InterruptedException {
+        BackupClient client = new BackupClient(admin);
+        List<StoredChainView> chains = client.storedChains(store());
+        Map<String, MirachException> failures = new LinkedHashMap<>();
+        for (StoredChainView chain : chains) {
+            chain.problem()
+                    .ifPresent(
+                            problem ->
+                                    failures.put(
+                                            "chain " + chain.id(),
+                                            JobWatch.failure("it cannot be read", problem)));
+        }
+        Map<String, RestoreView> earlier = earlier(admin);
+        List<RestoreView> ordered = new ArrayList<>();
+        for (String volume : volumesOf(chains)) {
+            try {
+                ordered.add(earlier.computeIfAbsent(volume, its -> client.restore(body(its))));
+            } catch (MirachException e) {
+                failures.put(volume, ofOneVolume(e));
+            }
+        }
+        for (RestoreView restore : ordered) {
+            try {
+                finish(client, restore, out);
+            } catch (MirachException e) {
+                failures.put(restore.volume(), ofOneVolume(e));
+            }
+        }
+        failures.forEach(
+                (what, e) -> progress().tell(what + ": " + e.code() + ": " + e.getMessage()));
+        if (!failures.isEmpty()) {
+            MirachException first = failures.values().iterator().next();
+            throw new MirachException(
+                            first.code(),
+                            "not restored: " + String.join(", ", failures.keySet()),
+                            first)
+                    .withRemedy(first.remedy());
+        }
+        if (ordered.isEmpty()) {
+            throw new MirachException(ErrorCode.NO_SUCH_BACKUP, "found no backup in " + store())
+                    .withRemedy("mirach backup ls --from " + store());
+        }
+    }
+
+    /** Throws what all further volumes would meet, too. */
+    private static MirachException ofOneVolume(MirachException e) {
+        if (e.code() == ErrorCode.NO_BACKUP_WORKER || e.code() == ErrorCode.UNREACHABLE) {
+            throw e;
+        }
+        return e;
+    }
+
+    /** What an earlier run has ordered, by the names of the volumes that are still there. */
+    private Map<String, RestoreView> earlier(AdminClient admin) {
+        Set<Long> present =
+                admin.volumes().stream()
+                        .filter(volume -> volume.state() != Volume.State.DELETING)
+                        .map(VolumeView::id)
+                        .collect(Collectors.toSet());
+        Map<String, RestoreView> earlier = new HashMap<>();
+        for (RestoreView restore : new BackupClient(admin).restores()) {
+            if (restore.store().equals(store())
+                    && present.contains(restore.id())
+                    && restore.takenAtMs() <= atMs.orElse(Long.MAX_VALUE)) {
+                earlier.put(restore.volume(), restore);
+            }
+        }
+        return earlier;
+    }
+
+    private void finish(BackupClient client, RestoreView ordered, PrintWriter out)
+            throws InterruptedException {
+        RestoreView last =
+                noWait
+                        ? ordered
+                        : new JobWatch(spec, client)
+                                .await(
+                                        "restoring " + ordered.volume(),
+                                        () -> client.restore(ordered.id()),
+                                        now -> now.state() != RestoreView.State.RUNNING,
+                                        now ->
+                                                new JobWatch.Standing(
+                                                        now.progress(), now.problem()));
+        if (last.state() == RestoreView.State.FAILED) {
+            throw JobWatch.failure(
+                    "the restore of " + last.volume() + " failed, and left no volume",
+                    last.problem()
+                            .orElse(
+                                    new Problem(
+                                            ErrorCode.CONFLICT.name(), "it was cancelled", "")));
+        }
+        out.println(
+                "%s backup %s of %s as volume %s"
+                        .formatted(
+                                last.state() == RestoreView.State.DONE ? "restored" : "restoring",
+                                last.backup().number(),
+                                Wording.moment(last.takenAtMs()),
+                                last.volume()));
+        out.flush();
+    }
+}

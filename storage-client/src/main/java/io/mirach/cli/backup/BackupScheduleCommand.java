@@ -1,0 +1,189 @@
+package io.mirach.cli.backup;
+
+import io.mirach.admin.AdminCall;
+import io.mirach.admin.AdminClient;
+import io.mirach.admin.backup.BackupClient;
+import io.mirach.admin.backup.BackupPaths;
+import io.mirach.admin.backup.BackupScheduleRequest;
+import io.mirach.admin.backup.ChainView;
+import io.mirach.cli.ChangeCommand;
+import io.mirach.cli.TimeSpan;
+import io.mirach.model.backup.BackupRule;
+import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code mirach backup schedule}. */
+@Command(
+        name = "schedule",
+        description = {
+            "Have volumes backed up by themselves, and wait for their first backup.",
+            "Each --every with its --keep is a rule: of each such period one backup is kept for that long. Several volumes are backed up as of the same instant. The schedule replaces their old one in that store, also for the backups that are there."
+        },
+        sortOptions = false,
+        footer = {
+            "",
+            "Examples:",
+            "  mirach backup schedule vm1 --to nas --every 1h --keep 7d",
+            "  mirach backup schedule db-data db-log --to paris --every 1m --keep 1h --every 1d --keep 30d --lock",
+            "  mirach backup schedule vm1 --off"
+        })
+final class BackupScheduleCommand extends ChangeCommand {
+    /** One rule. */
+    static final class RuleOptions {
+        @Option(
+                names = "--every",
+                paramLabel = "TIME",
+                required = true,
+                description = "How often a backup is taken: from 10s on.")
+        String every = "";
+
+        @Option(
+                names = "--keep",
+                paramLabel = "TIME",
+                required = true,
+                description = "How long it is kept, counted back from the newest backup.")
+        String keep = "";
+
+        @Option(
+                names = "--lock",
+                description =
+                        "Nobody can delete the backups of the rule before it until they expire.")
+        boolean lock;
+
+        BackupRule rule() {
+            return new BackupRule(
+                    TimeSpan.parse("--every", every).toMillis(),
+                    TimeSpan.parse("--keep", keep).toMillis(),
+                    lock);
+        }
+    }
+
+    @Parameters(paramLabel = "VOLUME", arity = "1..*", description = "Their names.")
+    List<String> volumes = new ArrayList<>();
+
+    @Option(names = "--to", paramLabel = "STORE", description = "The backup store.")
+    Optional<String> store = Optional.empty();
+
+    @ArgGroup(exclusive = false, multiplicity = "0..*")
+    List<RuleOptions> rules = new ArrayList<>();
+
+    @Option(names = "--each", description = "Give each volume a schedule of its own.")
+    boolean each;
+
+    @Option(
+            names = "--new-chain",
+            description =
+                    "Begin again with a whole backup and a new random key. Older backups stay.")
+    boolean newChain;
+
+    @Option(
+            names = "--off",
+            description = "End their chains; without --to in all stores. The backups stay.")
+    boolean off;
+
+    @Option(names = "--no-wait", description = "Do not wait for the first backup.")
+    boolean noWait;
+
+    private List<BackupScheduleRequest> bodies() {
+        Arguments.require(
+                store.isPresent(),
+                "a schedule needs a backup store",
+                "add --to STORE; see 'mirach backup-store ls'");
+        Stream<List<String>> sets =
+                each ? volumes.stream().distinct().map(List::of) : Stream.of(volumes);
+        return Arguments.checked(
+                () ->
+                        sets.map(
+                                        set ->
+                                                new BackupScheduleRequest(
+                                                        set,
+                                                        store.orElseThrow(),
+                                                        rules.stream()
+                                                                .map(RuleOptions::rule)
+                                                                .toList(),
+                                                        newChain))
+                                .toList());
+    }
+
+    @Override
+    protected List<AdminCall> requests() {
+        volumes.forEach(Arguments::name);
+        Arguments.require(
+                off == rules.isEmpty(),
+                "either rules are named, or --off",
+                "e.g. --every 1h --keep 7d");
+        Arguments.require(!(off && newChain), "--off begins no new chain", "leave one of them out");
+        return off
+                ? List.of(AdminCall.get(BackupPaths.CHAINS))
+                : bodies().stream()
+                        .map(body -> AdminCall.post(BackupPaths.SCHEDULES, body))
+                        .toList();
+    }
+
+    private List<ChainView> scheduled(BackupClient client) {
+        List<ChainView> all = client.chains();
+        return volumes.stream()
+                .flatMap(volume -> new Source(store, volume).scheduled(all).stream())
+                .distinct()
+                .toList();
+    }
+
+    private static String wording(BackupScheduleRequest body) {
+        return "backups of "
+                + String.join(", ", body.volumes())
+                + " to "
+                + body.store()
+                + ": "
+                + BackupWording.of(body.rules());
+    }
+
+    @Override
+    protected String check(AdminClient client) {
+        BackupClient backups = new BackupClient(client);
+        if (off) {
+            return "end the chains of "
+                    + scheduled(backups).stream().map(Source::of).collect(Collectors.joining(", "));
+        }
+        volumes.forEach(client::volume);
+        StoreCommands.named(backups, store.orElseThrow());
+        return "take "
+                + bodies().stream()
+                        .map(BackupScheduleCommand::wording)
+                        .collect(Collectors.joining("; "));
+    }
+
+    @Override
+    protected void change(AdminClient client, PrintWriter out) throws InterruptedException {
+        BackupClient backups = new BackupClient(client);
+        if (off) {
+            for (ChainView chain : scheduled(backups)) {
+                backups.unschedule(chain.id());
+                out.println(
+                        "the chain of "
+                                + Source.of(chain)
+                                + " has ended; its backups stay until 'mirach backup rm'");
+            }
+            return;
+        }
+        List<ChainView> chains = new ArrayList<>();
+        for (BackupScheduleRequest body : bodies()) {
+            chains.addAll(backups.schedule(body));
+            out.println(wording(body));
+            out.flush();
+        }
+        leaves("the backups go on; see 'mirach backup ls'");
+        for (ChainView chain : chains) {
+            if (!noWait && chain.newest().isEmpty()) {
+                out.println(new JobWatch(spec, backups).backup(chain, 0));
+            }
+        }
+    }
+}

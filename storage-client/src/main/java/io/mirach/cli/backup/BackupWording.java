@@ -1,0 +1,53 @@
+package io.mirach.cli.backup;
+
+import io.mirach.admin.backup.JobProgress;
+import io.mirach.cli.ByteSize;
+import io.mirach.cli.TimeSpan;
+import io.mirach.cli.Wording;
+import io.mirach.model.backup.BackupRule;
+import io.mirach.model.backup.Problem;
+import java.io.PrintWriter;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** How schedules, progress and problems read. */
+final class BackupWording {
+    private BackupWording() {}
+
+    static String of(List<BackupRule> rules) {
+        return rules.stream()
+                .map(
+                        rule ->
+                                "every "
+                                        + TimeSpan.format(rule.everyMs())
+                                        + " for "
+                                        + TimeSpan.format(rule.keepMs())
+                                        + (rule.lock() ? " locked" : ""))
+                .collect(Collectors.joining(", "));
+    }
+
+    static String of(JobProgress job) {
+        return ByteSize.format(job.doneBytes())
+                + (job.totalBytes() == 0 ? "" : " of " + ByteSize.format(job.totalBytes()))
+                + job.leftMs().map(ms -> ", " + Wording.age(ms) + " left").orElse("");
+    }
+
+    static String momentIfAny(long epochMs) {
+        return epochMs == 0 ? "" : Wording.moment(epochMs);
+    }
+
+    static String age(long epochMs, long nowMs) {
+        return Wording.age(Math.max(0, nowMs - epochMs));
+    }
+
+    static void print(String subject, Optional<Problem> problem, PrintWriter out) {
+        problem.ifPresent(
+                its -> {
+                    out.println(subject + ": " + its.code() + ": " + its.message());
+                    if (!its.remedy().isEmpty()) {
+                        out.println("  remedy: " + its.remedy());
+                    }
+                });
+    }
+}

@@ -1,0 +1,54 @@
+package io.mirach.cli.backup;
+
+import io.mirach.admin.backup.StoredChainView;
+import io.mirach.backup.BackupSettings;
+import io.mirach.backup.chain.Catalog;
+import io.mirach.backup.key.KeyWrapper;
+import io.mirach.backup.store.ObjectStore;
+import io.mirach.backup.store.StoreIdentity;
+import io.mirach.cli.MirachCommand;
+import io.mirach.protocol.MirachException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** A backup store that this process reads itself, with the user's keys and credentials. */
+record DirectStore(ObjectStore objects, KeyWrapper keys) implements AutoCloseable {
+    static final String KEYS_HELP =
+            "Without a cluster: the folder with the key files. S3 takes AWS_* from the environment, Vault takes VAULT_*.";
+
+    static DirectStore open(CommandSpec spec, String address, Optional<Path> keyFolder) {
+        BackupSettings settings =
+                BackupSettings.ofEnvironment(
+                        keyFolder.map(Path::toAbsolutePath),
+                        MirachCommand.contextOf(spec).environment());
+        KeyWrapper keys = settings.keys();
+        ObjectStore objects =
+                settings.open(
+                        "store",
+                        address.contains("://")
+                                ? address
+                                : Path.of(address).toAbsolutePath().normalize().toString());
+        try {
+            StoreIdentity.read(objects);
+        } catch (MirachException e) {
+            objects.close();
+            throw e;
+        }
+        return new DirectStore(objects, keys);
+    }
+
+    Catalog catalog() {
+        return new Catalog(objects, keys);
+    }
+
+    List<StoredChainView> chains() {
+        return catalog().chains(Optional.empty(), Integer.MAX_VALUE);
+    }
+
+    @Override
+    public void close() {
+        objects.close();
+    }
+}

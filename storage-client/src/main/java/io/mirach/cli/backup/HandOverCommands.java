@@ -1,0 +1,151 @@
+package io.mirach.cli.backup;
+
+import io.mirach.admin.AdminCall;
+import io.mirach.admin.AdminClient;
+import io.mirach.admin.Routes;
+import io.mirach.admin.backup.BackupClient;
+import io.mirach.admin.backup.BackupPaths;
+import io.mirach.admin.backup.ChainView;
+import io.mirach.admin.backup.PromoteRequest;
+import io.mirach.admin.backup.PromotionView;
+import io.mirach.admin.backup.StandbyView;
+import io.mirach.cli.ChangeCommand;
+import io.mirach.cli.Wording;
+import java.io.PrintWriter;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The commands that move the use of volumes from one site to another. */
+final class HandOverCommands {
+    private HandOverCommands() {}
+
+    @Command(
+            name = "promote",
+            description = {
+                "Take over: make a standby's volumes usable, and back them up from here.",
+                "It first catches up, if the store answers. Stop the guests at the other site before."
+            },
+            footer = {
+                "",
+                "Examples:",
+                "  mirach standby promote db-data",
+                "  mirach standby promote db-data --lossless    after 'standby demote' at the other site"
+            })
+    static final class Promote extends StandbyCommands.OfStandby {
+        @Option(names = "--now", description = "Do not catch up.")
+        boolean now;
+
+        @Option(
+                names = "--lossless",
+                description = "Refuse unless it holds the final backups of demoted volumes.")
+        boolean lossless;
+
+        @Override
+        protected String check(AdminClient client) {
+            StandbyView standby = standby(client);
+            return "promote "
+                    + StandbyCommands.names(standby)
+                    + " as of "
+                    + Wording.moment(StandbyCommands.held(standby.volumes().get(0)).takenAtMs())
+                    + (now ? "" : " or later");
+        }
+
+        @Override
+        protected void change(AdminClient client, PrintWriter out) throws InterruptedException {
+            BackupClient backups = new BackupClient(client);
+            StandbyView standby = standby(client);
+            if (!now) {
+                progress().tell("catching up with " + standby.store());
+            }
+            PromotionView promotion =
+                    backups.promote(standby.id(), new PromoteRequest(now, lossless));
+            StandbyCommands.printHeld(promotion.volumes(), out);
+            out.flush();
+            awaitOpen(backups, standby);
+            out.println("promoted " + StandbyCommands.names(standby) + "; " + loss(promotion));
+        }
+
+        private static String loss(PromotionView promotion) {
+            if (promotion.volumes().stream()
+                    .allMatch(member -> StandbyCommands.held(member).last())) {
+                return "the source was demoted, so nothing is lost";
+            }
+            return "what the source wrote later is not here"
+                    + (promotion.caughtUp() ? "" : ", and the store may have newer backups");
+        }
+    }
+
+    @Command(
+            name = "demote",
+            description = {
+                "Hand over without loss: bar attachments, and make a final backup.",
+                "Run it at the site that uses the volumes, once they are detached. It includes all volumes of the schedule."
+            },
+            footer = {
+                "",
+                "Examples:",
+                "  mirach standby demote db-data",
+                "  mirach standby demote db-data --undo"
+            })
+    static final class Demote extends ChangeCommand {
+        @Parameters(paramLabel = "VOLUME", description = "Any volume of the schedule.")
+        String volume = "";
+
+        @Option(
+                names = "--undo",
+                description = "Use the volumes here again. Only if no standby was promoted.")
+        boolean undo;
+
+        @Option(names = "--no-wait", description = "Do not wait for the final backup.")
+        boolean noWait;
+
+        @Override
+        protected List<AdminCall> requests() {
+            String path = Routes.path(BackupPaths.DEMOTION, Arguments.name(volume));
+            return List.of(undo ? AdminCall.delete(path) : AdminCall.post(path));
+        }
+
+        @Override
+        protected String check(AdminClient client) {
+            Set<String> volumes = new TreeSet<>(Set.of(volume));
+            Source.parse(volume)
+                    .scheduled(new BackupClient(client).chains())
+                    .forEach(chain -> volumes.addAll(chain.together()));
+            return (undo ? "undo the demotion of " : "demote ") + String.join(", ", volumes);
+        }
+
+        @Override
+        protected void change(AdminClient client, PrintWriter out) throws InterruptedException {
+            BackupClient backups = new BackupClient(client);
+            if (undo) {
+                backups.undoDemotion(volume);
+                out.println(volume + " and the others of its schedule can be attached again");
+                return;
+            }
+            List<ChainView> chains = backups.demote(volume);
+            out.println(
+                    "demoted "
+                            + chains.stream()
+                                    .map(ChainView::volume)
+                                    .distinct()
+                                    .collect(Collectors.joining(", ")));
+            out.flush();
+            if (noWait) {
+                return;
+            }
+            leaves("the final backup goes on; see 'mirach backup ls'");
+            for (ChainView chain : chains) {
+                out.println(
+                        new JobWatch(spec, backups)
+                                .backup(chain, now -> Source.hasSchedule(now) && !now.backingUp()));
+            }
+            out.println(
+                    "next, at the other site: mirach standby promote " + volume + " --lossless");
+        }
+    }
+}

@@ -1,0 +1,97 @@
+package io.mirach.cli.backup;
+
+import io.mirach.admin.AdminCall;
+import io.mirach.admin.AdminClient;
+import io.mirach.admin.backup.BackupClient;
+import io.mirach.admin.backup.BackupPaths;
+import io.mirach.admin.backup.RestoreView;
+import io.mirach.cli.ChangeCommand;
+import io.mirach.cli.ReadCommand;
+import io.mirach.cli.Table;
+import io.mirach.cli.Wording;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import java.io.PrintWriter;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** The commands for restores that were ordered. */
+final class RestoreCommands {
+    private RestoreCommands() {}
+
+    @Command(
+            name = "restores",
+            description = "List the restores that run or have ended.",
+            footer = {"", "Example:", "  mirach backup restores --watch"})
+    static final class Ls extends ReadCommand<List<RestoreView>> {
+        @Override
+        protected AdminCall request() {
+            return AdminCall.get(BackupPaths.RESTORES);
+        }
+
+        @Override
+        protected List<RestoreView> fetch(AdminClient client) {
+            return new BackupClient(client).restores();
+        }
+
+        @Override
+        protected void print(List<RestoreView> restores, PrintWriter out) {
+            Table table = new Table("VOLUME", "STATE", "STORE", ">BACKUP", "TAKEN", "PROGRESS");
+            for (RestoreView restore : restores) {
+                table.row(
+                        restore.volume(),
+                        restore.state(),
+                        restore.store(),
+                        restore.backup().number(),
+                        Wording.moment(restore.takenAtMs()),
+                        restore.progress().map(BackupWording::of).orElse(""));
+            }
+            table.print(out, "");
+            restores.forEach(
+                    restore -> BackupWording.print(restore.volume(), restore.problem(), out));
+        }
+    }
+
+    @Command(
+            name = "cancel",
+            description = "End a restore that runs, and delete its unfinished volume.",
+            footer = {"", "Example:", "  mirach backup cancel db-look"})
+    static final class Cancel extends ChangeCommand {
+        @Parameters(paramLabel = "VOLUME", description = "The volume that is being restored.")
+        String volume = "";
+
+        @Override
+        protected List<AdminCall> requests() {
+            Arguments.name(volume);
+            return List.of(AdminCall.get(BackupPaths.RESTORES));
+        }
+
+        private RestoreView running(BackupClient client) {
+            return client.restores().stream()
+                    .filter(
+                            restore ->
+                                    restore.volume().equals(volume)
+                                            && restore.state() == RestoreView.State.RUNNING)
+                    .findFirst()
+                    .orElseThrow(
+                            () ->
+                                    new MirachException(
+                                                    ErrorCode.NO_SUCH_BACKUP,
+                                                    "no restore of volume " + volume + " runs")
+                                            .withRemedy("mirach backup restores"));
+        }
+
+        @Override
+        protected String check(AdminClient client) {
+            return "cancel the restore of volume " + running(new BackupClient(client)).volume();
+        }
+
+        @Override
+        protected void change(AdminClient client, PrintWriter out) {
+            BackupClient backups = new BackupClient(client);
+            backups.cancelRestore(running(backups).id());
+            out.println("the restore of volume " + volume + " is cancelled");
+        }
+    }
+}

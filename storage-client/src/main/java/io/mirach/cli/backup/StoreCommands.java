@@ -1,0 +1,158 @@
+package io.mirach.cli.backup;
+
+import io.mirach.admin.AdminCall;
+import io.mirach.admin.AdminClient;
+import io.mirach.admin.Routes;
+import io.mirach.admin.backup.AddStoreRequest;
+import io.mirach.admin.backup.BackupClient;
+import io.mirach.admin.backup.BackupPaths;
+import io.mirach.cli.ChangeCommand;
+import io.mirach.cli.ReadCommand;
+import io.mirach.cli.Table;
+import io.mirach.model.backup.BackupStore;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import java.io.PrintWriter;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code mirach backup-store}. */
+@Command(
+        name = "backup-store",
+        description = "Buckets and directories for backups.",
+        synopsisSubcommandLabel = "COMMAND",
+        subcommands = {StoreCommands.Add.class, StoreCommands.Ls.class, StoreCommands.Rm.class})
+final class StoreCommands {
+    static BackupStore named(BackupClient client, String name) {
+        return client.stores().stream()
+                .filter(store -> store.name().equals(name))
+                .findFirst()
+                .orElseThrow(
+                        () ->
+                                new MirachException(
+                                                ErrorCode.NO_SUCH_BACKUP,
+                                                "no backup store is named '" + name + "'")
+                                        .withRemedy("mirach backup-store ls"));
+    }
+
+    @Command(
+            name = "add",
+            description = {
+                "Add a backup store, new or with the backups of another cluster.",
+                "A backup worker tries it, with the credentials of its own configuration. Repeat the command to try it again."
+            },
+            footer = {
+                "",
+                "Examples:",
+                "  mirach backup-store add paris s3://s3.example.org/backups",
+                "  mirach backup-store add nas /mnt/backups"
+            })
+    static final class Add extends ChangeCommand {
+        @Parameters(index = "0", paramLabel = "NAME", description = "Its name in this cluster.")
+        String name = "";
+
+        @Parameters(
+                index = "1",
+                paramLabel = "ADDRESS",
+                description =
+                        "s3://HOST[:PORT]/BUCKET[/PREFIX], the same with s3+http://, or the full path of a directory on the workers.")
+        String address = "";
+
+        private AddStoreRequest body() {
+            return Arguments.checked(() -> new AddStoreRequest(name, address));
+        }
+
+        @Override
+        protected List<AdminCall> requests() {
+            return List.of(AdminCall.post(BackupPaths.STORES, body()));
+        }
+
+        @Override
+        protected String check(AdminClient client) {
+            new BackupClient(client).stores();
+            return "have a worker try " + address + ", and add it as " + name;
+        }
+
+        @Override
+        protected void change(AdminClient client, PrintWriter out) {
+            progress().tell("a backup worker tries the store");
+            BackupStore store = new BackupClient(client).addStore(body());
+            String locks = store.locks() ? "it locks objects" : "it does not lock objects";
+            out.println(
+                    "added backup store "
+                            + name
+                            + "; "
+                            + (store.writable() ? locks : "it can only be read"));
+        }
+    }
+
+    @Command(
+            name = "ls",
+            description = "List the backup stores.",
+            footer = {"", "Example:", "  mirach backup-store ls"})
+    static final class Ls extends ReadCommand<List<BackupStore>> {
+        @Override
+        protected AdminCall request() {
+            return AdminCall.get(BackupPaths.STORES);
+        }
+
+        @Override
+        protected List<BackupStore> fetch(AdminClient client) {
+            return new BackupClient(client).stores();
+        }
+
+        @Override
+        protected void print(List<BackupStore> stores, PrintWriter out) {
+            Table table = new Table("NAME", "ACCESS", "LOCKS", "ADDRESS");
+            stores.forEach(
+                    store ->
+                            table.row(
+                                    store.name(),
+                                    store.writable() ? "rw" : "ro",
+                                    store.locks() ? "yes" : "no",
+                                    store.address()));
+            table.print(out, "");
+        }
+    }
+
+    @Command(
+            name = "rm",
+            description = "Forget a backup store and its chains. Nothing in it is deleted.",
+            footer = {"", "Example:", "  mirach backup-store rm nas"})
+    static final class Rm extends ChangeCommand {
+        @Parameters(paramLabel = "NAME", description = "The backup store.")
+        String name = "";
+
+        @Option(names = "--yes", description = "Do not ask.")
+        boolean yes;
+
+        @Override
+        protected List<AdminCall> requests() {
+            return List.of(AdminCall.delete(Routes.path(BackupPaths.STORE, Arguments.name(name))));
+        }
+
+        @Override
+        protected String check(AdminClient client) {
+            return "forget backup store "
+                    + name
+                    + " at "
+                    + named(new BackupClient(client), name).address();
+        }
+
+        @Override
+        protected void change(AdminClient client, PrintWriter out) {
+            BackupClient backups = new BackupClient(client);
+            if (!yes && backups.chains().stream().anyMatch(chain -> chain.store().equals(name))) {
+                confirm(
+                        "This cluster has backups in "
+                                + name
+                                + ". It will never verify or delete them again.",
+                        name);
+            }
+            backups.removeStore(name);
+            out.println("backup store " + name + " is forgotten; nothing in it is deleted");
+        }
+    }
+}
