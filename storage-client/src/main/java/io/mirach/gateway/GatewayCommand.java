@@ -65,7 +65,12 @@ final class GatewayCommand {
                     .ifPresent(LoggerFactory.getLogger(GatewayCommand.class)::warn);
             GatewayProcess gateway = GatewayProcess.start(read, connector);
             Runtime.getRuntime().addShutdownHook(new Thread(() -> endProcess(gateway), "shutdown"));
-            spec.commandLine().getOut().println("serving " + String.join(" and ", gateway.uris()));
+            spec.commandLine()
+                    .getOut()
+                    .println(
+                            gateway.uris().isEmpty()
+                                    ? "serving as a backup worker"
+                                    : "serving " + String.join(" and ", gateway.uris()));
             spec.commandLine().getOut().flush();
             gateway.showByJmx();
             gateway.awaitClosed();

@@ -1,5 +1,6 @@
 package io.mirach.gateway;
 
+import io.mirach.backup.worker.WorkerConfig;
 import io.mirach.client.transport.LoopConfig;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.model.NvmeAddress;
@@ -29,6 +30,7 @@ import java.util.Optional;
  * @param advertise how clients reach it over TCP; empty for the addresses that it listens on
  * @param listenNvme where hosts connect by NVMe/TCP
  * @param ca a file with the CA of the cluster, if it is to join by the enrolment of its key
+ * @param backups present if it is a backup worker
  */
 public record GatewayConfig(
         String name,
@@ -43,7 +45,8 @@ public record GatewayConfig(
         List<AdvertisedAddress> advertise,
         Optional<NodeAddress> httpAddress,
         List<NvmeAddress> listenNvme,
-        Optional<Path> ca) {
+        Optional<Path> ca,
+        Optional<WorkerConfig> backups) {
     public static final int DEFAULT_THREADS =
             Math.max(1, Math.min(4, Runtime.getRuntime().availableProcessors() / 2));
 
@@ -72,7 +75,7 @@ public record GatewayConfig(
         if (endpoints.isEmpty()) {
             throw new IllegalArgumentException("endpoints must name at least one node");
         }
-        if (listen.isEmpty() && listenNvme.isEmpty()) {
+        if (listen.isEmpty() && listenNvme.isEmpty() && backups.isEmpty()) {
             throw new IllegalArgumentException("listen must name at least one address");
         }
         if (!ioTimeout.isZero() && ioTimeout.compareTo(MIN_IO_TIMEOUT) < 0) {
@@ -87,6 +90,11 @@ public record GatewayConfig(
             throw new IllegalArgumentException(
                     "advertise needs a port, as in HOST:10809, since nothing under listen has one");
         }
+    }
+
+    /** A backup worker need not. */
+    boolean listens() {
+        return !listen.isEmpty() || !listenNvme.isEmpty();
     }
 
     /** One that joins by a code, if at all. */
@@ -116,6 +124,7 @@ public record GatewayConfig(
                 advertise,
                 httpAddress,
                 listenNvme,
+                Optional.empty(),
                 Optional.empty());
     }
 }

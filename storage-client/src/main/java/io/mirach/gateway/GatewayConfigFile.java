@@ -5,6 +5,8 @@ import static io.mirach.config.ConfigFile.required;
 import static io.mirach.config.ConfigFile.size;
 import static io.mirach.config.ConfigFile.time;
 
+import io.mirach.backup.BackupSettings;
+import io.mirach.backup.worker.WorkerConfig;
 import io.mirach.client.transport.LoopConfig;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.config.ConfigFile;
@@ -43,6 +45,9 @@ import java.util.Optional;
  *   shutdown-timeout: 20s
  *   threads: 2
  *   busy-poll: true
+ *   backup-rate: 64MiB               # per second, as a backup worker; 0: no limit
+ *   restore-rate: 256MiB
+ * backups: {keys: /etc/mirach/keys}  # makes it a backup worker, which needs no listen
  * }</pre>
  *
  * Whatever is wrong fails with INVALID_CONFIG and names the file and the key.
@@ -59,6 +64,7 @@ final class GatewayConfigFile {
             Boolean autoAttach,
             String ioTimeout,
             String httpAddress,
+            BackupSettings.Content backups,
             Limits limits) {}
 
     /** The part under {@code limits}. */
@@ -72,9 +78,11 @@ final class GatewayConfigFile {
             String peerTimeout,
             String shutdownTimeout,
             Integer threads,
-            Boolean busyPoll) {
+            Boolean busyPoll,
+            String backupRate,
+            String restoreRate) {
         static final Limits NONE =
-                new Limits(null, null, null, null, null, null, null, null, null, null);
+                new Limits(null, null, null, null, null, null, null, null, null, null, null, null);
     }
 
     private GatewayConfigFile() {}
@@ -85,12 +93,15 @@ final class GatewayConfigFile {
 
     private static GatewayConfig configOf(Content content) {
         Limits limits = Optional.ofNullable(content.limits()).orElse(Limits.NONE);
+        List<String> endpoints = required("endpoints", content.endpoints());
+        List<String> listen =
+                content.backups() != null && content.listen() == null
+                        ? List.of()
+                        : required("listen", content.listen());
         return new GatewayConfig(
                 Optional.ofNullable(content.name()).orElseGet(GatewayConfigFile::hostName),
-                required("endpoints", content.endpoints()).stream()
-                        .flatMap(text -> endpoints(text).stream())
-                        .toList(),
-                required("listen", content.listen()).stream()
+                endpoints.stream().flatMap(text -> endpoints(text).stream()).toList(),
+                listen.stream()
                         .filter(text -> !NvmeAddress.isMeant(required("listen", text).strip()))
                         .map(GatewayConfigFile::listenAddress)
                         .toList(),
@@ -110,12 +121,25 @@ final class GatewayConfigFile {
                         .map(GatewayConfigFile::advertised)
                         .toList(),
                 Optional.ofNullable(content.httpAddress()).map(GatewayConfigFile::httpAddress),
-                content.listen().stream()
+                listen.stream()
                         .map(String::strip)
                         .filter(NvmeAddress::isMeant)
                         .map(GatewayConfigFile::nvmeAddress)
                         .toList(),
-                Optional.ofNullable(content.ca()).map(file -> path("ca", file)));
+                Optional.ofNullable(content.ca()).map(file -> path("ca", file)),
+                Optional.ofNullable(content.backups())
+                        .map(
+                                backups ->
+                                        new WorkerConfig(
+                                                BackupSettings.of(backups),
+                                                size(
+                                                        "limits.backup-rate",
+                                                        limits.backupRate(),
+                                                        WorkerConfig.DEFAULT_BACKUP_RATE),
+                                                size(
+                                                        "limits.restore-rate",
+                                                        limits.restoreRate(),
+                                                        WorkerConfig.DEFAULT_RESTORE_RATE))));
     }
 
     /** One, or several with commas between, as {@code --endpoint} takes them. */

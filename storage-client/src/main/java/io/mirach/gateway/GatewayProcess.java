@@ -1,5 +1,6 @@
 package io.mirach.gateway;
 
+import io.mirach.backup.worker.BackupWorker;
 import io.mirach.client.MirachClient;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.client.transport.Pulse;
@@ -15,9 +16,11 @@ import io.mirach.nbd.NbdServer;
 import io.mirach.nvme.NvmeLimits;
 import io.mirach.nvme.NvmeServer;
 import io.mirach.protocol.FutureFailure;
+import io.mirach.protocol.HttpEndpoint;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.Keyring;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -64,6 +67,7 @@ final class GatewayProcess implements AutoCloseable {
     private final CountDownLatch closed = new CountDownLatch(1);
     private Optional<GatewayHttp> http = Optional.empty();
     private Optional<Metrics.Beans> beans = Optional.empty();
+    private Optional<BackupWorker> worker = Optional.empty();
     private AutoCloseable following;
     // An announcement before that would lack addresses.
     private volatile boolean listening;
@@ -135,7 +139,10 @@ final class GatewayProcess implements AutoCloseable {
                             loops,
                             connector);
             gateway = new GatewayProcess(config, host, stateDir, keyring, loops, client);
-            gateway.serve();
+            if (config.listens()) {
+                gateway.serve();
+            }
+            gateway.workOnBackups();
             return gateway;
         } catch (RuntimeException failure) {
             if (gateway == null) {
@@ -194,6 +201,30 @@ final class GatewayProcess implements AutoCloseable {
                 config.name(),
                 uris(),
                 config.autoAttach() ? ", every volume by name" : "");
+    }
+
+    private void workOnBackups() {
+        worker =
+                config.backups()
+                        .map(
+                                backups ->
+                                        BackupWorker.start(
+                                                backups,
+                                                config.name(),
+                                                host,
+                                                this::nodes,
+                                                Credentials.ofMachine(keyring),
+                                                Clock.systemUTC()));
+    }
+
+    /** The configured ones may all have been replaced. */
+    private List<HttpEndpoint> nodes() {
+        return Stream.concat(
+                        config.endpoints().stream(),
+                        client.image().nodes().values().stream()
+                                .map(node -> HttpEndpoint.parse(node.httpAddress())))
+                .distinct()
+                .toList();
     }
 
     /** Shows the metrics by JMX, too. Not a part of {@link #start}, since it takes a while. */
@@ -306,6 +337,7 @@ final class GatewayProcess implements AutoCloseable {
         }
         LOG.info("gateway {} is shutting down", config.name());
         announcer.shutdownNow();
+        worker.ifPresent(BackupWorker::close);
         http.ifPresent(GatewayHttp::close);
         beans.ifPresent(Metrics.Beans::close);
         exports.refuseOpens();

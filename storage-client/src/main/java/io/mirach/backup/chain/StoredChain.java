@@ -12,6 +12,7 @@ import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.BackupId;
 import io.mirach.model.backup.Manifest;
 import io.mirach.model.backup.Piece;
+import io.mirach.model.backup.Successor;
 import io.mirach.model.backup.WrappedKey;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -28,8 +29,6 @@ import java.util.function.Function;
 
 /** The objects of one chain in a store, with the key that opens them. Thread-safe. */
 public final class StoredChain {
-    /** A chain that was begun by promoting a standby, which held that backup of this one. */
-    public record Successor(UUID chain, long ofNumber) {}
 
     final ObjectStore store;
     final ChainNames names;

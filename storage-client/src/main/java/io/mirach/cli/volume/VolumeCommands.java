@@ -18,6 +18,7 @@ import io.mirach.cli.Wording;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
 import io.mirach.model.VolumeName;
+import io.mirach.model.backup.Backup;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
@@ -334,7 +335,10 @@ public final class VolumeCommands {
                                             + volume.attachments().get(0).gateway())
                             .withRemedy("mirach detach " + name);
                 }
-                if (volume.snapshots() > 0 && !withSnapshots && !keepSnapshots) {
+                if (volume.snapshots() > 0
+                        && !withSnapshots
+                        && !keepSnapshots
+                        && !hasOnlySnapshotsOfBackups(client, name)) {
                     throw new MirachException(
                                     ErrorCode.HAS_SNAPSHOTS,
                                     "volume " + name + " has snapshots: " + volume.snapshots())
@@ -345,6 +349,12 @@ public final class VolumeCommands {
                     + String.join(", ", names)
                     + (withSnapshots ? " with all snapshots" : "")
                     + (now ? " for good" : "");
+        }
+
+        /** Those go with the volume. */
+        private static boolean hasOnlySnapshotsOfBackups(AdminClient client, String name) {
+            return client.snapshots(name).stream()
+                    .allMatch(each -> each.name().startsWith(Backup.SNAPSHOT_PREFIX));
         }
 
         @Override

@@ -22,6 +22,9 @@ public record Backup(
         boolean last) {
     public static final int MAX_PER_SET = 32;
 
+    /** Of the names of the snapshots that chains and standbys hold. */
+    public static final String SNAPSHOT_PREFIX = "backup-";
+
     public Backup {
         Objects.requireNonNull(id, "id");
         Objects.requireNonNull(terms, "terms");

@@ -279,6 +279,7 @@ public record BackupPlan(Backups backups, ClusterImage image, AgreedTime time) {
                 chore == BackupJob.Chore.UNPUBLISH
                         ? chain.expired()
                         : chain.kept().stream().map(Chain.Kept::number).toList(),
-                chain.lastNumber() - (running ? 1 : 0));
+                chain.lastNumber() - (running ? 1 : 0),
+                chain.kept().stream().mapToLong(Chain.Kept::lockedUntilMs).max().orElse(0));
     }
 }

@@ -3,6 +3,7 @@ package io.mirach.server.backup;
 import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.admin.backup.work.JobId;
 import io.mirach.admin.backup.work.JobReport;
+import io.mirach.admin.backup.work.JobStep;
 import io.mirach.admin.backup.work.WorkRequest;
 import io.mirach.admin.backup.work.WorkView;
 import io.mirach.model.ClusterImage;
@@ -161,6 +162,21 @@ public final class Dispatch {
                                         report.step().get(),
                                         time.nowMs(),
                                         time.expires())))
-                .thenApply(MetaReply::orThrow);
+                .thenApply(MetaReply::orThrow)
+                .thenRun(
+                        () -> {
+                            // These end the attempt, so its job may be cancelled before it tells
+                            // how it ended.
+                            if (report.step().get() instanceof JobStep.Published) {
+                                workers().forget(report.job().subject());
+                            } else if (report.step().get() instanceof JobStep.Abandoned step) {
+                                workers()
+                                        .ended(
+                                                report.worker(),
+                                                report.job(),
+                                                Optional.of(step.problem()),
+                                                "");
+                            }
+                        });
     }
 }

@@ -131,9 +131,7 @@ public final class Workers {
         return answer;
     }
 
-    /**
-     * A person has ordered it: an earlier failure neither delays it nor is taken for its result.
-     */
+    /** An earlier failure is neither shown nor delays the next job. */
     public synchronized void forget(String subject) {
         outcomes.remove(subject);
         tell();
@@ -234,12 +232,7 @@ public final class Workers {
 
     /** It was picked, but is not running. */
     synchronized void giveBack(String worker, JobId job) {
-        Optional.ofNullable(heard.get(worker))
-                .ifPresent(
-                        own ->
-                                own.running()
-                                        .keySet()
-                                        .removeIf(each -> each.subject().equals(job.subject())));
+        Optional.ofNullable(heard.get(worker)).ifPresent(own -> own.running().remove(job));
         tell();
     }
 

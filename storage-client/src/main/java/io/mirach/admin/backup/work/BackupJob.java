@@ -6,9 +6,9 @@ import io.mirach.model.VolumeId;
 import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.BackupId;
 import io.mirach.model.backup.BackupStore;
-import io.mirach.model.backup.ChainKey;
 import io.mirach.model.backup.HeldBackup;
 import io.mirach.model.backup.Region;
+import io.mirach.model.backup.WrappedChainKey;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -46,7 +46,7 @@ public sealed interface BackupJob {
             Backup backup,
             VolumeId volume,
             long snapshot,
-            Optional<ChainKey> key,
+            Optional<WrappedChainKey> key,
             int rotation,
             Optional<HeldBackup> base,
             List<Integer> rewrite,
@@ -85,15 +85,17 @@ public sealed interface BackupJob {
     /**
      * @param backups those that are kept
      * @param settled up to this number, no backup is under way
+     * @param lockedUntilMs the latest lock of the kept backups
      */
     record Upkeep(
             BackupStore store,
             UUID chain,
-            Optional<ChainKey> key,
+            Optional<WrappedChainKey> key,
             Chore chore,
             long number,
             List<Long> backups,
-            long settled)
+            long settled,
+            long lockedUntilMs)
             implements BackupJob {}
 
     /**

@@ -4,9 +4,10 @@ import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.mirach.model.Epoch;
 import io.mirach.model.backup.Backup;
-import io.mirach.model.backup.ChainKey;
 import io.mirach.model.backup.Problem;
 import io.mirach.model.backup.Region;
+import io.mirach.model.backup.Successor;
+import io.mirach.model.backup.WrappedChainKey;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -29,7 +30,7 @@ import java.util.UUID;
 })
 public sealed interface JobStep {
     /** A chain's first key is logged before it is stored, and only one is ever accepted. */
-    record Wrapped(UUID chain, ChainKey key) implements JobStep {}
+    record Wrapped(UUID chain, WrappedChainKey key) implements JobStep {}
 
     record Uploaded(long schedule, long attempt, UUID chain, List<Region> regions)
             implements JobStep {}
@@ -44,13 +45,11 @@ public sealed interface JobStep {
 
     record Written(String digest, long dataBytes, long addedBytes, Optional<Successor> successor) {}
 
-    /** The chain of a standby that was promoted while it held the backup of that number. */
-    record Successor(UUID chain, long ofNumber) {}
-
     /**
      * @param unsound the chain whose previous backup cannot be built on
      */
-    record Abandoned(long schedule, long attempt, Optional<UUID> unsound) implements JobStep {}
+    record Abandoned(long schedule, long attempt, Optional<UUID> unsound, Problem problem)
+            implements JobStep {}
 
     /**
      * @param number as in the job; of a removal, 1 if nothing is left

@@ -8,6 +8,7 @@ import io.mirach.server.metadata.Authority;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.Security;
 import io.mirach.server.metadata.backup.Erasure;
+import io.mirach.tls.Lineage;
 import io.mirach.tls.Pem;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
@@ -94,9 +95,7 @@ record ErasureCertificate(
 
     private static String signature(String text, PrivateKey key) {
         try {
-            Signature signature =
-                    Signature.getInstance(
-                            key.getAlgorithm().equals("RSA") ? "SHA256withRSA" : "SHA256withECDSA");
+            Signature signature = Signature.getInstance(Lineage.algorithm(key));
             signature.initSign(key);
             signature.update(text.getBytes(StandardCharsets.UTF_8));
             return Base64.getEncoder().encodeToString(signature.sign());

@@ -3,9 +3,9 @@ package io.mirach.server.metadata.backup;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.model.backup.BackupRule;
-import io.mirach.model.backup.ChainKey;
 import io.mirach.model.backup.ChainTerms;
 import io.mirach.model.backup.HeldBackup;
+import io.mirach.model.backup.WrappedChainKey;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -36,7 +36,7 @@ public record Chain(
         String project,
         ChainTerms terms,
         Phase phase,
-        Optional<ChainKey> key,
+        Optional<WrappedChainKey> key,
         long lastNumber,
         List<Kept> kept,
         Optional<HeldBackup> base,
@@ -152,7 +152,7 @@ public record Chain(
     static final class Draft {
         String name;
         Phase phase;
-        Optional<ChainKey> key;
+        Optional<WrappedChainKey> key;
         long lastNumber;
         final List<Kept> kept;
         Optional<HeldBackup> base;

@@ -208,7 +208,7 @@ public final class FollowerChanges {
             edit.takeSnapshots(
                     follower.volumes(),
                     edit.snapshotName(
-                            "backup-",
+                            Backup.SNAPSHOT_PREFIX,
                             follower.volumes(),
                             step.copies().get(0).backup().takenAtMs()),
                     atMs);

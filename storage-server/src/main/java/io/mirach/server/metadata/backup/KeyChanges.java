@@ -4,8 +4,8 @@ import io.mirach.admin.backup.work.JobStep;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.model.backup.Backup;
-import io.mirach.model.backup.ChainKey;
 import io.mirach.model.backup.ChainTerms;
+import io.mirach.model.backup.WrappedChainKey;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.util.ArrayList;
@@ -90,7 +90,7 @@ final class KeyChanges {
 
     static void wrapped(Edit edit, JobStep.Wrapped step) {
         Chain chain = edit.backups().chain(step.chain());
-        ChainKey next = step.key();
+        WrappedChainKey next = step.key();
         if (chain.key().equals(Optional.of(next))) {
             return;
         }

@@ -60,7 +60,7 @@ final class RunChanges {
             edit.change(chain.id(), draft -> draft.lastNumber++);
         }
         List<VolumeId> volumes = chains.stream().map(Chain::volume).toList();
-        edit.takeSnapshots(volumes, edit.snapshotName("backup-", volumes, atMs), atMs);
+        edit.takeSnapshots(volumes, edit.snapshotName(Backup.SNAPSHOT_PREFIX, volumes, atMs), atMs);
         put(
                 edit,
                 schedule.wishing(false),

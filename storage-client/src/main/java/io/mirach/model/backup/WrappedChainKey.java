@@ -6,4 +6,4 @@ package io.mirach.model.backup;
  * @param number of its object in the store
  * @param rotation how often the wrapping key had been rotated when it wrapped this
  */
-public record ChainKey(int number, int rotation, WrappedKey wrapped) {}
+public record WrappedChainKey(int number, int rotation, WrappedKey wrapped) {}

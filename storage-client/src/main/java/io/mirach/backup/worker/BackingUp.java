@@ -1,0 +1,182 @@
+package io.mirach.backup.worker;
+
+import io.mirach.admin.backup.work.BackupJob;
+import io.mirach.admin.backup.work.JobStep;
+import io.mirach.admin.backup.work.Problems;
+import io.mirach.backup.chain.Download;
+import io.mirach.backup.chain.StoredChain;
+import io.mirach.backup.chain.Upload;
+import io.mirach.backup.store.ObjectStore;
+import io.mirach.model.backup.ChainTerms;
+import io.mirach.model.backup.HeldBackup;
+import io.mirach.model.backup.Manifest;
+import io.mirach.model.backup.Region;
+import io.mirach.model.backup.WrappedChainKey;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/** One attempt at a backup: it uploads what is missing, and writes the manifests. */
+final class BackingUp {
+    private static final long MAX_AHEAD_MS = Duration.ofMinutes(15).toMillis();
+    private static final long LOG_NANOS = Duration.ofMinutes(1).toNanos();
+    private static final int REGIONS_PER_STEP = 64;
+
+    private record Decided(StoredChain chain, Manifest manifest) {}
+
+    private final Workshop shop;
+    private final RunningJob running;
+    private final BackupJob.BackUp job;
+    private final List<Region> unlogged = new ArrayList<>();
+    private long loggedNanos = System.nanoTime();
+
+    BackingUp(Workshop shop, RunningJob running, BackupJob.BackUp job) {
+        this.shop = shop;
+        this.running = running;
+        this.job = job;
+    }
+
+    void run(long nowMs) throws InterruptedException {
+        if (job.sources().get(0).backup().takenAtMs() - nowMs > MAX_AHEAD_MS) {
+            throw abandoned(
+                    Optional.empty(),
+                    new MirachException(
+                                    ErrorCode.CONFLICT,
+                                    "the backup is dated more than 15 minutes ahead of the worker's clock, and would expire the others")
+                            .withRemedy("set the clocks of nodes and worker right"));
+        }
+        ObjectStore store = shop.checked(job.store());
+        List<Decided> all = new ArrayList<>();
+        for (BackupJob.Source source : job.sources()) {
+            StoredChain chain = chain(store, source);
+            Optional<Manifest> previous = source.base().map(base -> previous(chain, base));
+            List<Region> changed = new ArrayList<>(source.uploaded());
+            if (!job.complete()) {
+                upload(chain, source, previous, changed);
+                shop.lockKeys(chain, source.backup().lockedUntilMs());
+            }
+            all.add(new Decided(chain, Manifest.after(previous, source.backup(), changed)));
+        }
+        running.log(new JobStep.Complete(job.schedule(), job.attempt()));
+        all.forEach(each -> each.chain().publish(each.manifest()));
+        running.log(
+                new JobStep.Published(
+                        job.schedule(),
+                        job.attempt(),
+                        all.stream().map(BackingUp::written).toList()));
+    }
+
+    private static JobStep.Written written(Decided backup) {
+        Manifest manifest = backup.manifest();
+        return new JobStep.Written(
+                Download.digestOf(manifest),
+                manifest.dataBytes(),
+                manifest.addedBytes(),
+                backup.chain().successor());
+    }
+
+    private StoredChain chain(ObjectStore store, BackupJob.Source source) {
+        UUID id = source.backup().id().chain();
+        ChainTerms terms = source.backup().terms();
+        WrappedChainKey key =
+                source.key()
+                        .orElseGet(
+                                () -> {
+                                    WrappedChainKey first =
+                                            new WrappedChainKey(
+                                                    1, source.rotation(), shop.newKey(terms.key()));
+                                    running.log(new JobStep.Wrapped(id, first));
+                                    return first;
+                                });
+        StoredChain chain = new StoredChain(store, id, shop.keys().unwrap(key.wrapped()));
+        if (source.base().isEmpty()) {
+            chain.putKey(key.number(), key.wrapped());
+            terms.origin().ifPresent(chain::markSuccessorOf);
+        }
+        return chain;
+    }
+
+    /** It is read each time, which also shows that the store has kept it. */
+    private Manifest previous(StoredChain chain, HeldBackup base) {
+        try {
+            return chain.manifest(base.number());
+        } catch (MirachException e) {
+            if (!Following.isFinal(e)) {
+                throw e;
+            }
+            shop.checked(job.store());
+            throw abandoned(
+                    Optional.of(chain.id()),
+                    e.withRemedy("check the backup store; the next backup is a whole one"));
+        }
+    }
+
+    private void upload(
+            StoredChain chain,
+            BackupJob.Source source,
+            Optional<Manifest> previous,
+            List<Region> changed)
+            throws InterruptedException {
+        Optional<Upload.Base> base =
+                previous.isEmpty()
+                        ? Optional.empty()
+                        : Optional.of(
+                                new Upload.Base(
+                                        previous.get(),
+                                        running.open(
+                                                source.volume(),
+                                                source.base().orElseThrow().snapshot())));
+        Upload.Order order =
+                new Upload.Order(
+                        source.backup(),
+                        job.attempt(),
+                        running.open(source.volume(), source.snapshot()),
+                        base,
+                        Set.copyOf(source.rewrite()),
+                        source.uploaded().stream().map(Region::index).collect(Collectors.toSet()));
+        running.nextVolume();
+        try {
+            new Upload(chain, shop.pace(), running)
+                    .run(
+                            order,
+                            region -> {
+                                changed.add(region);
+                                unlogged.add(region);
+                                if (unlogged.size() == REGIONS_PER_STEP
+                                        || System.nanoTime() - loggedNanos > LOG_NANOS) {
+                                    logRegions(chain);
+                                }
+                            });
+        } catch (MirachException e) {
+            if (e.code() == ErrorCode.STORE_FAILED) {
+                logRegions(chain);
+            }
+            throw e.code() == ErrorCode.CHECKSUM_MISMATCH
+                    ? abandoned(Optional.of(chain.id()), e)
+                    : e;
+        }
+        logRegions(chain);
+    }
+
+    private void logRegions(StoredChain chain) {
+        if (!unlogged.isEmpty()) {
+            running.log(
+                    new JobStep.Uploaded(
+                            job.schedule(), job.attempt(), chain.id(), List.copyOf(unlogged)));
+            unlogged.clear();
+        }
+        loggedNanos = System.nanoTime();
+    }
+
+    private MirachException abandoned(Optional<UUID> unsound, MirachException why) {
+        running.log(
+                new JobStep.Abandoned(job.schedule(), job.attempt(), unsound, Problems.of(why)));
+        return why;
+    }
+}

@@ -1,0 +1,77 @@
+package io.mirach.backup.worker;
+
+import io.mirach.admin.backup.work.BackupJob;
+import io.mirach.admin.backup.work.JobStep;
+import io.mirach.backup.chain.Meter;
+import io.mirach.backup.chain.StoredChain;
+import io.mirach.backup.chain.Sweep;
+import io.mirach.backup.chain.Upload;
+import io.mirach.backup.chain.Verification;
+import io.mirach.backup.store.ObjectStore;
+import io.mirach.model.backup.WrappedChainKey;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+
+/** The upkeep of a chain. */
+final class Chores {
+    private Chores() {}
+
+    /** Returns what is to be logged. */
+    static JobStep run(Workshop shop, Meter meter, BackupJob.Upkeep job) {
+        ObjectStore store = shop.checked(job.store());
+        if (job.chore() == BackupJob.Chore.REMOVE) {
+            return done(job, StoredChain.remove(store, job.chain()) ? 1 : 0, Set.of(), Set.of());
+        }
+        WrappedChainKey key = job.key().orElseThrow();
+        byte[] plain = shop.keys().unwrap(key.wrapped());
+        StoredChain chain = new StoredChain(store, job.chain(), plain);
+        switch (job.chore()) {
+            case WRAP_AGAIN -> {
+                WrappedChainKey next =
+                        new WrappedChainKey(
+                                key.number() + 1,
+                                (int) job.number(),
+                                shop.keys().wrap(key.wrapped().key(), plain));
+                putKey(chain, next, job);
+                return new JobStep.Wrapped(job.chain(), next);
+            }
+            case UNPUBLISH -> job.backups().forEach(chain::unpublish);
+            case SWEEP -> Sweep.run(chain, job.number(), job.backups(), job.settled());
+            default -> {
+                // Backups never read it, and a restore cannot do without.
+                putKey(chain, key, job);
+                Verification verification = new Verification(chain, shop.pace(), meter);
+                Verification.Damage damage =
+                        job.chore() == BackupJob.Chore.VERIFY
+                                ? verification.whole(job.number(), job.backups())
+                                : verification.share((int) job.number(), job.backups());
+                shop.checked(job.store());
+                return done(job, job.number(), damage.backups(), damage.regions());
+            }
+        }
+        return done(
+                job,
+                job.number(),
+                job.chore() == BackupJob.Chore.UNPUBLISH ? job.backups() : Set.of(),
+                Set.of());
+    }
+
+    private static void putKey(StoredChain chain, WrappedChainKey key, BackupJob.Upkeep job) {
+        chain.putKey(key.number(), key.wrapped());
+        if (job.lockedUntilMs() > 0) {
+            chain.lockKeys(job.lockedUntilMs() + Upload.LOCK_SPARE_MS);
+        }
+    }
+
+    private static JobStep done(
+            BackupJob.Upkeep job, long number, Collection<Long> backups, Set<Integer> regions) {
+        return new JobStep.ChoreDone(
+                job.chain(),
+                job.chore(),
+                number,
+                List.copyOf(backups),
+                List.copyOf(regions),
+                job.settled());
+    }
+}
