@@ -2,6 +2,7 @@ package io.mirach.backup.worker;
 
 import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.admin.backup.work.JobReport;
+import io.mirach.admin.backup.work.JobStep;
 import io.mirach.admin.backup.work.Problems;
 import io.mirach.admin.backup.work.WorkRequest;
 import io.mirach.admin.backup.work.WorkView;
@@ -65,7 +66,7 @@ public final class BackupWorker implements AutoCloseable {
                 MirachClientConfig.of(
                                 nodes.get().stream().map(HttpEndpoint::toString).toList(),
                                 name,
-                                host,
+                                host + JobStep.Claimed.HOST_MARK,
                                 UUID.randomUUID().toString())
                         .with(credentials);
         BackupWorker worker =

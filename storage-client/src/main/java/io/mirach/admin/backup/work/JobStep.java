@@ -71,7 +71,10 @@ public sealed interface JobStep {
      * them.
      */
     record Claimed(long follower, long attempt, String ownerProofSha256, List<Long> sizesBytes)
-            implements JobStep {}
+            implements JobStep {
+        /** Ends the host's name in a worker's attachments. Those are granted only under a claim. */
+        public static final String HOST_MARK = " (backup worker)";
+    }
 
     /**
      * @param copies in the order of the job's targets

@@ -1,5 +1,7 @@
 package io.mirach.server.metadata.backup;
 
+import io.mirach.admin.backup.work.JobStep;
+import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Sealing;
 import io.mirach.model.Snapshot;
@@ -49,18 +51,24 @@ public final class Holds {
     private static void requireNoNewUser(
             Backups backups, Volume volume, VolumeAccess was, VolumeAccess now) {
         Optional<Follower.Claim> claim = backups.followerOf(volume.id()).flatMap(Follower::claim);
+        List<Attachment> unclaimed =
+                now.held()
+                        .filter(each -> was.attachment(each.epoch()).isEmpty())
+                        .filter(
+                                each ->
+                                        !claim.equals(
+                                                Optional.of(
+                                                        new Follower.Claim(
+                                                                each.gateway(),
+                                                                each.ownerProofSha256()))))
+                        .toList();
+        // It would write an old backup over a volume that has opened since.
+        if (unclaimed.stream().anyMatch(each -> each.host().endsWith(JobStep.Claimed.HOST_MARK))) {
+            throw Edit.superseded();
+        }
         if (now.exports().size() > was.exports().size()
                 || now.hosts().size() > was.hosts().size()
-                || now.held()
-                        .anyMatch(
-                                each ->
-                                        was.attachment(each.epoch()).isEmpty()
-                                                && !claim.equals(
-                                                        Optional.of(
-                                                                new Follower.Claim(
-                                                                        each.gateway(),
-                                                                        each
-                                                                                .ownerProofSha256()))))) {
+                || !unclaimed.isEmpty()) {
             requireOpen(backups, volume);
         }
     }

@@ -1,0 +1,60 @@
+package io.mirach.server.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mirach.admin.backup.work.BackupJob;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+class WorkersTest {
+    private final AtomicLong nowMs = new AtomicLong();
+    private final Workers workers = new Workers(nowMs::get).in(1);
+
+    private static BackupPlan.Due due(String subject, BackupPlan.Lane lane, String store) {
+        return BackupPlan.Due.of(subject, lane, store, () -> new BackupJob.WrapSample(""));
+    }
+
+    private List<BackupPlan.Due> ask(String worker, BackupPlan.Due... due) {
+        workers.heard(worker, List.of());
+        return workers.pick(worker, List.of(due), any -> true);
+    }
+
+    @Test
+    void aJobGoesToAnotherWorkerAfterThirtySecondsOfSilence() {
+        BackupPlan.Due job = due("schedule/1", BackupPlan.Lane.WHOLE, "paris");
+        assertThat(ask("one", job)).containsExactly(job);
+        nowMs.set(30_000);
+        assertThat(ask("two", job)).isEmpty();
+        nowMs.set(30_001);
+        assertThat(ask("two", job)).containsExactly(job);
+    }
+
+    @Test
+    void firstBackupsHoldUpNeitherIncrementsNorOtherStores() {
+        assertThat(
+                        ask(
+                                "one",
+                                due("a", BackupPlan.Lane.WHOLE, "paris"),
+                                due("b", BackupPlan.Lane.WHOLE, "paris"),
+                                due("c", BackupPlan.Lane.WHOLE, "paris"),
+                                due("d", BackupPlan.Lane.INCREMENT, "paris"),
+                                due("e", BackupPlan.Lane.WHOLE, "lyon")))
+                .extracting(job -> job.id().subject())
+                .containsExactly("a", "b", "d", "e");
+    }
+
+    @Test
+    void aPromotionDoesNotGoByAPollThatBeganBeforeIt() {
+        BackupPlan.Due poll = due("follower/1", BackupPlan.Lane.STANDBY, "paris");
+        ask("one", poll);
+        CompletableFuture<String> next = workers.nextJob("follower/1");
+        workers.ended("one", poll.id(), Optional.empty(), "");
+        assertThat(next).isNotDone();
+        ask("one", poll);
+        workers.ended("one", poll.id(), Optional.empty(), "");
+        assertThat(next).isCompleted();
+    }
+}
