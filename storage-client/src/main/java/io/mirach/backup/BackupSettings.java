@@ -177,7 +177,7 @@ public final class BackupSettings {
                                                         ErrorCode.KEY_UNAVAILABLE,
                                                         "the key is a file, and no folder of keys is given")
                                                 .withRemedy(
-                                                        "name the folder that holds the key file")),
+                                                        "name the folder of the key file with --keys FOLDER")),
                 () -> transitOf(env));
     }
 

@@ -35,7 +35,7 @@ public final class BackupPaths {
     private BackupPaths() {}
 
     /** A route with its parameters filled in, in their order. */
-    static String filled(String route, Object... values) {
+    public static String filled(String route, Object... values) {
         String path = route;
         for (Object value : values) {
             path = path.replaceFirst("\\{\\w+}", VolumeName.check(value.toString()));

@@ -59,12 +59,11 @@ public final class KeyFiles implements KeyHolder {
     public WrappedKey wrap(String key, byte[] plain) {
         return call(
                 () -> {
-                    List<String> versions = versions(key);
                     byte[] sealed =
                             Arrays.copyOf(
                                     KeyBytes.random(NONCE_BYTES),
                                     NONCE_BYTES + plain.length + TAG_BYTES);
-                    cipher(Cipher.ENCRYPT_MODE, key, versions.get(versions.size() - 1), sealed)
+                    cipher(Cipher.ENCRYPT_MODE, key, newest(key), sealed)
                             .doFinal(plain, 0, plain.length, sealed, NONCE_BYTES);
                     return new WrappedKey(
                             key,
@@ -78,24 +77,38 @@ public final class KeyFiles implements KeyHolder {
         return call(
                 () -> {
                     for (String version : versions(wrapped.key())) {
-                        try {
-                            byte[] sealed = Base64.getDecoder().decode(wrapped.wrapped());
-                            if (sealed.length >= NONCE_BYTES + TAG_BYTES) {
-                                return KeyBytes.checked(
-                                        wrapped,
-                                        cipher(Cipher.DECRYPT_MODE, wrapped.key(), version, sealed)
-                                                .doFinal(
-                                                        sealed,
-                                                        NONCE_BYTES,
-                                                        sealed.length - NONCE_BYTES));
-                            }
-                        } catch (AEADBadTagException | IllegalArgumentException notByThisVersion) {
-                            // Perhaps by the next.
+                        Optional<byte[]> plain = open(wrapped, version);
+                        if (plain.isPresent()) {
+                            return KeyBytes.checked(wrapped, plain.get());
                         }
                     }
                     throw KeyBytes.wrongKey(
                             fileOf(wrapped.key()) + " is the wrong key, or lacks a version");
                 });
+    }
+
+    /** Whether this copy's newest version has wrapped it. */
+    public boolean isByNewest(WrappedKey wrapped) {
+        return call(() -> open(wrapped, newest(wrapped.key())).isPresent());
+    }
+
+    private String newest(String key) throws IOException {
+        List<String> versions = versions(key);
+        return versions.get(versions.size() - 1);
+    }
+
+    private static Optional<byte[]> open(WrappedKey wrapped, String version)
+            throws GeneralSecurityException {
+        try {
+            byte[] sealed = Base64.getDecoder().decode(wrapped.wrapped());
+            return sealed.length < NONCE_BYTES + TAG_BYTES
+                    ? Optional.empty()
+                    : Optional.of(
+                            cipher(Cipher.DECRYPT_MODE, wrapped.key(), version, sealed)
+                                    .doFinal(sealed, NONCE_BYTES, sealed.length - NONCE_BYTES));
+        } catch (AEADBadTagException | IllegalArgumentException notByThisVersion) {
+            return Optional.empty();
+        }
     }
 
     private static Cipher cipher(int mode, String key, String version, byte[] sealed)

@@ -15,9 +15,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Base64;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -150,10 +148,7 @@ public final class S3Store implements ObjectStore {
         } catch (MirachException failure) {
             unsound = ofOneVersion(failure);
         }
-        // The oldest first: that is ours, however many others lie on top of it.
-        List<Version> versions = new ArrayList<>(contents(name));
-        Collections.reverse(versions);
-        for (Version version : versions) {
+        for (Version version : contents(name)) {
             try {
                 Optional<T> older = read(name, version.id()).map(reader);
                 if (older.isPresent()) {

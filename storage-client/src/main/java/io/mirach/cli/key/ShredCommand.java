@@ -1,0 +1,195 @@
+package io.mirach.cli.key;
+
+import io.mirach.admin.AdminCall;
+import io.mirach.admin.AdminClient;
+import io.mirach.admin.backup.BackupClient;
+import io.mirach.admin.backup.BackupPaths;
+import io.mirach.admin.backup.DestroyedKeysRequest;
+import io.mirach.admin.backup.ErasureCertificateView;
+import io.mirach.admin.backup.ErasureRequest;
+import io.mirach.admin.backup.ErasureView;
+import io.mirach.admin.backup.KeyView;
+import io.mirach.cli.ChangeCommand;
+import io.mirach.cli.Wording;
+import io.mirach.model.Printable;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import java.io.PrintWriter;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Orders an erasure, destroys its keys, and has that certified. Each step may be repeated. */
+abstract class ShredCommand extends ChangeCommand {
+    private static final String EFFECT =
+            "This ends locked backups too, and there is no way back. It saves a certificate. It deletes no volume. After a break, run it again.";
+    private static final String RESUME =
+            "the erasure stays ordered: repeat this command to finish it";
+
+    @Mixin KeyOptions keys = new KeyOptions();
+    @Mixin CertificateFiles files = new CertificateFiles();
+
+    @Option(names = "--yes", description = "Do not ask.")
+    boolean yes;
+
+    abstract ErasureRequest order();
+
+    @Command(
+            name = "shred",
+            description = {"Make a volume's backups unreadable, by destroying its keys.", EFFECT},
+            footer = {"", "Example:", "  mirach volume shred db-data --dir certificates"})
+    static final class OfVolume extends ShredCommand {
+        @Parameters(
+                paramLabel = "VOLUME",
+                description =
+                        "Its name, also if it was deleted; or its key, if several had that name.")
+        String volume = "";
+
+        @Override
+        ErasureRequest order() {
+            return new ErasureRequest(Optional.empty(), Optional.of(KeyOptions.name(volume)));
+        }
+    }
+
+    @Command(
+            name = "shred",
+            description = {"Make a project's backups unreadable, by destroying its keys.", EFFECT},
+            footer = {"", "Example:", "  mirach project shred shop --keys /etc/mirach/keys"})
+    static final class OfProject extends ShredCommand {
+        @Parameters(paramLabel = "PROJECT", description = "Its name.")
+        String project = "";
+
+        @Override
+        ErasureRequest order() {
+            return new ErasureRequest(Optional.of(KeyOptions.name(project)), Optional.empty());
+        }
+    }
+
+    private String name() {
+        return order().volume().or(order()::project).orElseThrow();
+    }
+
+    private String subject() {
+        return (order().volume().isPresent() ? "volume " : "project ") + name();
+    }
+
+    @Override
+    protected List<AdminCall> requests() {
+        return List.of(AdminCall.repeatablePost(BackupPaths.ERASURES, order()));
+    }
+
+    private boolean concerns(String project, Optional<String> volume) {
+        return order().volume().isPresent()
+                ? order().volume().equals(volume)
+                : name().equals(project);
+    }
+
+    private List<String> keysLeft(BackupClient backups) {
+        return backups.keys().stream()
+                .filter(
+                        key ->
+                                concerns(key.project(), key.volume())
+                                        || isNamedBy(List.of(key.name()), key.volume()))
+                .filter(key -> key.state() != KeyView.State.SHREDDED)
+                .map(KeyView::name)
+                .toList();
+    }
+
+    private boolean isNamedBy(List<String> ownKeys, Optional<String> volume) {
+        return volume.isPresent() && order().volume().filter(ownKeys::contains).isPresent();
+    }
+
+    private ErasureView finished(BackupClient backups) {
+        return backups.erasures().stream()
+                .filter(ErasureView::done)
+                .filter(
+                        erasure ->
+                                isNamedBy(erasure.keys(), erasure.volume())
+                                        || (erasure.volume().equals(order().volume())
+                                                && concerns(erasure.project(), erasure.volume())))
+                .max(Comparator.comparingLong(ErasureView::id))
+                // The name may have backups again, under its project's key.
+                .filter(
+                        erasure ->
+                                backups.chains().stream()
+                                        .noneMatch(
+                                                chain ->
+                                                        concerns(
+                                                                        chain.project(),
+                                                                        Optional.of(chain.volume()))
+                                                                && chain.begunAtMs()
+                                                                        > erasure.orderedAtMs()))
+                .orElseThrow(
+                        () ->
+                                new MirachException(
+                                                ErrorCode.NO_SUCH_KEY,
+                                                subject() + " has no key of its own")
+                                        .withRemedy(
+                                                "see 'mirach key ls'; backups under a project's key are shredded only with that project"));
+    }
+
+    /** Also tries the officer's login, since an order cannot be taken back. */
+    private String plan(List<String> doomed) {
+        doomed.forEach(key -> keys.holder(spec, key).absence(key));
+        return "make the backups of "
+                + subject()
+                + " unreadable for ever, locked ones too, by destroying "
+                + (doomed.size() == 1 ? "key " + doomed.get(0) : doomed.size() + " keys");
+    }
+
+    @Override
+    protected String check(AdminClient client) {
+        BackupClient backups = new BackupClient(client);
+        List<String> doomed = keysLeft(backups);
+        return doomed.isEmpty()
+                ? "save the certificate of erasure " + finished(backups).id()
+                : plan(doomed);
+    }
+
+    @Override
+    protected void change(AdminClient client, PrintWriter out) {
+        BackupClient backups = new BackupClient(client);
+        List<String> doomed = keysLeft(backups);
+        if (doomed.isEmpty()) {
+            ErasureView earlier = finished(backups);
+            out.println(
+                    "the backups of "
+                            + subject()
+                            + " were shredded already, by the order of "
+                            + Wording.moment(earlier.orderedAtMs()));
+            files.save(earlier.id(), backups.certificate(earlier.id()), out);
+            return;
+        }
+        String plan = plan(doomed);
+        if (!yes) {
+            confirm("This will " + plan + ".", name());
+        }
+        ErasureView erasure = backups.orderErasure(order());
+        leaves(RESUME);
+        ErasureCertificateView certificate;
+        try {
+
+            certificate = backups.certify(erasure.id(), destroy(erasure));
+        } catch (MirachException failure) {
+            throw KeyCommands.then(failure, RESUME);
+        }
+        out.println("shredded the backups of " + subject());
+        out.println(
+                "destroy the keys' other copies too: those kept outside this site, and backups of the key service");
+        files.save(erasure.id(), certificate, out);
+    }
+
+    private DestroyedKeysRequest destroy(ErasureView erasure) {
+        Map<String, String> answers = new HashMap<>();
+        for (String key : erasure.keys()) {
+            answers.put(key, Printable.line(keys.holder(spec, key).destroy(key)));
+        }
+        return new DestroyedKeysRequest(answers);
+    }
+}

@@ -1,0 +1,139 @@
+package io.mirach.backup.store;
+
+import static io.mirach.backup.Failures.fails;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.sun.net.httpserver.HttpServer;
+import io.mirach.model.backup.BackupStore;
+import io.mirach.protocol.ErrorCode;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Function;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Answers that the real servers of S3StoreIT do not give. */
+class S3StoreTest {
+    private record Answer(int status, String body, int missingBytes) {}
+
+    private volatile Function<String, Answer> answers;
+    private HttpServer server;
+    private ObjectStore store;
+
+    @BeforeEach
+    void start() throws IOException {
+        server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+        server.createContext(
+                "/",
+                exchange -> {
+                    exchange.getRequestBody().readAllBytes();
+                    Answer answer =
+                            answers.apply(
+                                    exchange.getRequestMethod() + " " + exchange.getRequestURI());
+                    exchange.sendResponseHeaders(
+                            answer.status(), answer.body().length() + answer.missingBytes());
+                    exchange.getResponseBody()
+                            .write(answer.body().getBytes(StandardCharsets.UTF_8));
+                    exchange.getResponseBody().flush();
+                    exchange.close();
+                });
+        server.start();
+        store =
+                new S3Store(
+                        S3Address.parse(
+                                "s3+http://127.0.0.1:" + server.getAddress().getPort() + "/bucket"),
+                        () -> new S3Login("key", "SECRET", Optional.empty()),
+                        Optional.empty(),
+                        Optional.empty());
+    }
+
+    @AfterEach
+    void stop() {
+        store.close();
+        server.stop(0);
+    }
+
+    private static Answer error(int status, String code) {
+        return new Answer(status, "<Error><Code>" + code + "</Code></Error>", 0);
+    }
+
+    private static Answer list(boolean more, String content) {
+        return new Answer(
+                200, "<Result><IsTruncated>" + more + "</IsTruncated>" + content + "</Result>", 0);
+    }
+
+    @Test
+    void aProxysPageOrACutAnswerIsNeitherAbsenceNorDamage() {
+        answers = request -> new Answer(404, "<html>no</html>", 0);
+        fails(ErrorCode.STORE_FAILED, "404", () -> store.get("a", bytes -> bytes));
+        answers = request -> new Answer(200, "<html>welcome</html>", 0);
+        fails(ErrorCode.STORE_FAILED, "not a list", () -> store.list("a"));
+        answers = request -> new Answer(200, "half", 4);
+        fails(ErrorCode.STORE_FAILED, "cannot read a", () -> store.get("a", bytes -> bytes));
+    }
+
+    @Test
+    void aListThatRepeatsItselfFails() {
+        answers = request -> list(true, "<NextKeyMarker>a/1</NextKeyMarker>");
+        fails(ErrorCode.STORE_FAILED, "does not end", () -> store.list("a"));
+    }
+
+    @Test
+    void aServerWithoutVersionsIsListedPlainly() {
+        answers =
+                request ->
+                        request.contains("versions")
+                                ? error(501, "NotImplemented")
+                                : list(
+                                        false,
+                                        "<Contents><Key>a/1</Key></Contents><Contents><Key>a/../b</Key></Contents>");
+        assertThat(store.list("a")).containsExactly("a/1");
+    }
+
+    @Test
+    void aReadOnlyStoreIsAddedAndItsRefusalsAreNoLocks() {
+        UUID id = UUID.randomUUID();
+        answers =
+                request -> {
+                    if (request.equals("GET /bucket/store.json")) {
+                        return new Answer(200, "{\"format\":1,\"id\":\"" + id + "\"}", 0);
+                    }
+                    return request.contains("versions")
+                            ? list(false, "<Version><Key>a</Key><VersionId>1</VersionId></Version>")
+                            : error(403, "AccessDenied");
+                };
+        assertThat(StoreIdentity.probe(store, "s", "there"))
+                .isEqualTo(new BackupStore("s", "there", id, false, false));
+        fails(ErrorCode.STORE_FAILED, "AccessDenied", () -> store.delete("a"));
+        fails(
+                ErrorCode.STORE_FAILED,
+                "AccessDenied",
+                () -> store.lock("a", System.currentTimeMillis() + 3_600_000));
+    }
+
+    @Test
+    void addressesAreReadStrictly() {
+        for (String wrong :
+                List.of(
+                        "s3://key:SECRET@host/bucket",
+                        "s3://host/bucket?key=SECRET",
+                        "s3://bucket",
+                        "s3://host:99999/bucket",
+                        "s3://host/bucket/../other",
+                        "https://host/bucket",
+                        "backups")) {
+            fails(ErrorCode.INVALID_ARGUMENT, "address", () -> S3Address.parse(wrong));
+        }
+        assertThat(S3Address.parse("s3://[::1]:9000/bucket/a/b/"))
+                .hasToString("https://[::1]:9000/bucket/a/b/");
+        assertThat(
+                        S3Address.parse("s3://s3.dualstack.us-gov-west-1.amazonaws.com/bucket")
+                                .likelyRegion())
+                .isEqualTo("us-gov-west-1");
+    }
+}
