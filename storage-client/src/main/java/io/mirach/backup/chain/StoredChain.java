@@ -80,7 +80,7 @@ public final class StoredChain {
 
     /**
      * Tries older versions whatever the reader has against a newer one: else an object that claims
-     * an unknown format or key would hide a locked one. Fails as the oldest version did.
+     * an unknown format or key would hide a locked one.
      */
     private static <T> Optional<T> anyVersion(
             ObjectStore store, String name, Function<byte[], T> reader) {
@@ -92,7 +92,9 @@ public final class StoredChain {
                         try {
                             return reader.apply(bytes);
                         } catch (MirachException e) {
-                            refusal.set(e);
+                            if (e.code() != ErrorCode.BACKUP_DAMAGED || refusal.get() == null) {
+                                refusal.set(e);
+                            }
                             throw new MirachException(
                                     ErrorCode.BACKUP_DAMAGED, name + " was refused", e);
                         }
