@@ -127,3 +127,33 @@ groups:
         annotations:
           summary: 'One write in a hundred takes over 250 ms'
           remedy: 'mirach top --sort p99'
+
+      - alert: MirachBackupsBehind
+        expr: max by (job) (mirach_health_problems{code=~"NO_BACKUP_WORKER|BACKUP_FAILING|BACKUP_LATE"}) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Backups are late or fail, or have no worker'
+          remedy: 'mirach status --detail'
+
+      - alert: MirachBackupDamaged
+        expr: max by (job) (mirach_health_problems{code="BACKUP_DAMAGED"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: 'The newest backup of a volume is damaged'
+          remedy: 'mirach status --detail'
+
+      - alert: MirachStandbyBehind
+        expr: max by (job) (mirach_health_problems{code=~"STANDBY_LATE|STANDBY_SUSPENDED"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A standby is late or suspended'
+          remedy: 'mirach standby ls'
+
+      - alert: MirachSplitBrain
+        expr: max by (job) (mirach_health_problems{code="SPLIT_BRAIN"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: 'A volume can be written at two sites'
+          remedy: 'stop its guests at one site; see docs/standby.md'

@@ -202,3 +202,51 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: mirach}
             exp_annotations: {summary: 'One write in a hundred takes over 250 ms', remedy: 'mirach top --sort p99'}
+
+  - interval: 1m
+    input_series:
+      - {series: 'mirach_health_problems{job="mirach",instance="a",code="BACKUP_LATE"}', values: _x10 1x20}
+      - {series: 'mirach_health_problems{job="mirach",instance="a",code="NODE_DOWN"}', values: 1x30}
+    alert_rule_test:
+      - {alertname: MirachBackupsBehind, eval_time: 19m}
+      - alertname: MirachBackupsBehind
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: mirach}
+            exp_annotations: {summary: 'Backups are late or fail, or have no worker', remedy: 'mirach status --detail'}
+
+  - interval: 1m
+    input_series:
+      - {series: 'mirach_health_problems{job="mirach",instance="a",code="BACKUP_DAMAGED"}', values: _x10 1x20}
+      - {series: 'mirach_health_problems{job="mirach",instance="a",code="NODE_DOWN"}', values: 1x30}
+    alert_rule_test:
+      - {alertname: MirachBackupDamaged, eval_time: 9m}
+      - alertname: MirachBackupDamaged
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: mirach}
+            exp_annotations: {summary: 'The newest backup of a volume is damaged', remedy: 'mirach status --detail'}
+
+  - interval: 1m
+    input_series:
+      - {series: 'mirach_health_problems{job="mirach",instance="a",code="STANDBY_SUSPENDED"}', values: _x10 1x20}
+      - {series: 'mirach_health_problems{job="mirach",instance="a",code="NODE_DOWN"}', values: 1x30}
+    alert_rule_test:
+      - {alertname: MirachStandbyBehind, eval_time: 14m}
+      - alertname: MirachStandbyBehind
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: mirach}
+            exp_annotations: {summary: 'A standby is late or suspended', remedy: 'mirach standby ls'}
+
+  - interval: 1m
+    input_series:
+      - {series: 'mirach_health_problems{job="mirach",instance="a",code="SPLIT_BRAIN"}', values: _x10 1x20}
+      - {series: 'mirach_health_problems{job="mirach",instance="a",code="NODE_DOWN"}', values: 1x30}
+    alert_rule_test:
+      - {alertname: MirachSplitBrain, eval_time: 9m}
+      - alertname: MirachSplitBrain
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: mirach}
+            exp_annotations: {summary: 'A volume can be written at two sites', remedy: 'stop its guests at one site; see docs/standby.md'}

@@ -51,7 +51,7 @@ export const headersOf = (call) => ({
  * @template T
  * @param {Call} call
  * @param {AbortSignal} [signal]
- * @returns {Promise<{view: T, length: number}>} fails with a Failure
+ * @returns {Promise<{view: T, length: number, after?: string}>} with the place of the next page; fails with a Failure
  */
 export async function send(call, signal) {
   const limit = AbortSignal.timeout(call.method === "GET" ? 15_000 : 90_000);
@@ -70,7 +70,8 @@ export async function send(call, signal) {
     throw unanswered(call);
   }
   if (answer.ok) {
-    return { view, length: text.length };
+    const [, query] = /\?([^>]*)>/.exec(answer.headers.get("Link") ?? "") ?? [];
+    return { view, length: text.length, after: new URLSearchParams(query).get("after") ?? undefined };
   }
   if (answer.status === 401 && call.path !== v1`/session`) {
     apiEvents.dispatchEvent(new Event("unauthenticated"));

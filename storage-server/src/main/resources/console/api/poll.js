@@ -9,7 +9,7 @@ const BYTES_PER_MS = 6;
 
 /**
  * @template T
- * @typedef {{view?: T, failure?: Failure, old?: boolean}} Polled
+ * @typedef {{view?: T, after?: string, failure?: Failure, old?: boolean}} Polled
  */
 
 /** @typedef {{sinceMs: number, why: Failure}} Staleness */
@@ -65,7 +65,7 @@ export function usePoll(path, everyMs, cue) {
       if (!(answer instanceof Failure)) {
         last.answeredMs = Date.now();
         report(last);
-        setPolled({ view: answer.view });
+        setPolled({ view: answer.view, after: answer.after });
         timer = setTimeout(ask, Math.max(everyMs, answer.length / BYTES_PER_MS));
         return;
       }

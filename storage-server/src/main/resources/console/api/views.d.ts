@@ -220,3 +220,35 @@ export type AuditRecord = {
   >;
 };
 export type FoundRecords = { records: AuditRecord[]; next: number | null };
+
+export type BackupStore = { name: string; writable: boolean };
+export type BackupSummary = { workers: string[]; stores: number; withBackups: number; withoutBackups: number };
+export type BackupRule = { everyMs: number; keepMs: number; lock: boolean };
+export type Backup = { number: number; takenAtMs: number; dataBytes: number; damaged: boolean };
+export type JobProgress = { doneBytes: number; totalBytes: number; leftMs: number | null };
+export type JobProblem = { message: string; remedy: string };
+export type Job = { store: string; progress: JobProgress | null; problem: JobProblem | null };
+export type Chain = Job & {
+  id: string;
+  volume: string;
+  state: "SCHEDULED" | "DEMOTED" | "ENDED" | "REMOVING";
+  rules: BackupRule[];
+  together: string[];
+  backups: number;
+  newest: Backup | null;
+  backingUp: boolean;
+  late: boolean;
+  successor: string | null;
+  upkeepProblem: JobProblem | null;
+};
+export type Unprotected = { volume: string; project: string; sizeBytes: number; scheduled: boolean };
+export type Restore = Job & { id: number; volume: string; takenAtMs: number; state: "RUNNING" | "DONE" | "FAILED" };
+export type Standby = Job & {
+  id: number;
+  state: "FOLLOWING" | "OPENING" | "SUSPENDED";
+  late: boolean;
+  volumes: Member[];
+};
+export type Member = { volume: string; holds: { takenAtMs: number; last: boolean } | null };
+export type Promotion = { volumes: Member[]; caughtUp: boolean };
+export type VolumeBackups = { chains: Chain[]; standby: Standby | null; restore: Restore | null };

@@ -3,6 +3,9 @@ import { GatewaysPage } from "../access/gateways.js";
 import { ProjectsPage } from "../access/projects.js";
 import { UsersPage } from "../access/users.js";
 import { may } from "../api/session.js";
+import { BackupsPage, UnprotectedPage } from "../backups/page.js";
+import { RestoresPage } from "../backups/restores.js";
+import { StandbysPage } from "../backups/standbys.js";
 import { NodesPage } from "../nodes/page.js";
 import { OverviewPage } from "../overview/page.js";
 import { VolumePage } from "../volumes/one/page.js";
@@ -46,6 +49,16 @@ export const SECTIONS = [
       { path: "/volumes", title: "All volumes", needs: "SEE_VOLUMES", show: VolumesPage },
       { path: "/volumes/*", title: "Volume", needs: "SEE_VOLUMES", show: VolumePage },
       { path: "/trash", title: "Trash", needs: "SEE_VOLUMES", show: TrashPage },
+    ],
+  },
+  {
+    title: "Backups",
+    picture: "shield",
+    pages: [
+      { path: "/backups", title: "With backups", needs: "SEE_VOLUMES", show: BackupsPage },
+      { path: "/unprotected", title: "Without backups", needs: "SEE_VOLUMES", show: UnprotectedPage },
+      { path: "/restores", title: "Restores", needs: "SEE_VOLUMES", show: RestoresPage },
+      { path: "/standbys", title: "Standbys", needs: "SEE_VOLUMES", show: StandbysPage },
     ],
   },
   { title: "Nodes", picture: "node", pages: [{ path: "/nodes", title: "Nodes", needs: "OBSERVE", show: NodesPage }] },

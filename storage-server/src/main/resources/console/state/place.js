@@ -45,7 +45,7 @@ export function queryOf(parameters) {
  */
 export function refine(changes) {
   const { path, query } = place.value;
-  redirect(`#${path}${queryOf({ ...Object.fromEntries(query), skip: "", before: "", ...changes })}`);
+  redirect(`#${path}${queryOf({ ...Object.fromEntries(query), skip: "", before: "", after: "", ...changes })}`);
 }
 
 /** @param {string} name */

@@ -15,6 +15,7 @@ import java.util.stream.Stream;
  * @param upgrade empty if the meta leader runs a release of level 0
  * @param security empty if it runs one below level 3
  * @param hosts the orders to offer volumes over NVMe/TCP, by volume
+ * @param backups empty below level 4
  */
 public record StatusView(
         Health health,
@@ -30,7 +31,8 @@ public record StatusView(
         List<AttachmentView> attachments,
         Optional<UpgradeView> upgrade,
         Optional<SecurityView> security,
-        List<HostOrderView> hosts) {
+        List<HostOrderView> hosts,
+        Optional<Backups> backups) {
     /** Worst of all reasons. */
     public enum Health {
         OK,
@@ -54,7 +56,7 @@ public record StatusView(
         hosts = hosts == null ? List.of() : List.copyOf(hosts);
     }
 
-    /** Without host orders. */
+    /** Without host orders and backups. */
     public StatusView(
             Health health,
             List<Reason> reasons,
@@ -83,7 +85,8 @@ public record StatusView(
                 attachments,
                 upgrade,
                 security,
-                List.of());
+                List.of(),
+                Optional.empty());
     }
 
     /** As a release of level 0 tells it. */
@@ -130,7 +133,8 @@ public record StatusView(
                 attachments,
                 Optional.of(known),
                 security,
-                hosts);
+                hosts,
+                backups);
     }
 
     public StatusView with(SecurityView known) {
@@ -148,8 +152,40 @@ public record StatusView(
                 attachments,
                 upgrade,
                 Optional.of(known),
-                hosts);
+                hosts,
+                backups);
     }
+
+    public StatusView with(Backups known) {
+        return new StatusView(
+                health,
+                reasons,
+                clusterId,
+                metaLeader,
+                mapVersion,
+                capacity,
+                nodes,
+                pgs,
+                volumes,
+                gateways,
+                attachments,
+                upgrade,
+                security,
+                hosts,
+                Optional.of(known));
+    }
+
+    /**
+     * How well the volumes are protected.
+     *
+     * @param withoutBackups volumes that have no schedule or no backup yet; standbys do not count
+     * @param oldest of the newest backups of all scheduled volumes
+     */
+    public record Backups(
+            int withBackups, int withoutBackups, int standbys, Optional<BackupAge> oldest) {}
+
+    /** How long ago the snapshot of a backup was taken. */
+    public record BackupAge(String volume, String store, long ageMs) {}
 
     /**
      * One thing that is wrong.
@@ -227,6 +263,7 @@ public record StatusView(
                 attachments,
                 upgrade,
                 security,
-                hosts);
+                hosts,
+                backups);
     }
 }

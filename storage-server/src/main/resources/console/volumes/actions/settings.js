@@ -161,7 +161,7 @@ export const editSchedule = (volumes, current) =>
   }));
 
 /** @param {string} line */
-function readRule(line) {
+export function readRule(line) {
   const [, every, keep] = /^every +(.+?),? +keep +(.+)$/i.exec(line.trim()) ?? [];
   if (!keep) {
     throw new Error(`“${line}” is not a rule such as: every 1h keep 1d`);

@@ -1,6 +1,7 @@
 import { h } from "preact";
 import { v1 } from "../../api/http.js";
 import { usePoll } from "../../api/poll.js";
+import { BackupsCard } from "../../backups/card.js";
 import { LoadCharts } from "../../charts/load.js";
 import { actionButton, actionMenu } from "../../forms/actions.js";
 import { size } from "../../text/units.js";
@@ -66,7 +67,7 @@ function Shown({ volume }) {
     div(
       { class: "split" },
       div({ class: "stack" }, attachmentsCard(volume), h(ExplainCard, { name }), h(TreeCard, { volume })),
-      div({ class: "stack" }, settingsCards(volume)),
+      div({ class: "stack" }, h(BackupsCard, { volume }), settingsCards(volume)),
     ),
   ];
 }

@@ -45,7 +45,7 @@ export function settingsCards(volume) {
         : note("None. It gets its fair share of the cluster."),
     ),
     card(
-      "Schedule",
+      "Snapshot schedule",
       actionButton(editSchedule([volume], schedule), "small"),
       schedule
         ? dl(

@@ -125,6 +125,8 @@ class DevIT {
         String endpoint = Files.readString(cluster.dir().resolve("endpoint")).strip();
         // A healthy cluster has no series of this one; ProgressHealthTest sees it served.
         Set<String> served = new HashSet<>(Set.of("mirach_health_problems"));
+        // Nor of these without backups; BackupHealthTest sees them.
+        served.addAll(Set.of("mirach_backup_age_seconds", "mirach_standby_age_seconds"));
         // Only a node that has served a volume has its metrics, and not every node leads a group.
         for (String node : endpoint.split(",", -1)) {
             HttpRequest request =

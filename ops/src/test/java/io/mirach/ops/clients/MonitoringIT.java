@@ -152,6 +152,10 @@ class MonitoringIT {
         List<String> queries = new ArrayList<>(prometheus.rules());
         assertThat(queries).hasSameSizeAs(alertsIn(RULES));
         queries.replaceAll(rule -> rule.replaceFirst(" (<|>|==) [\\d. *]+$", ""));
+        // Nor does every kind of problem occur here. BackupHealthTest has the codes that alerts
+        // name.
+        queries.replaceAll(
+                rule -> rule.replaceFirst("(?<=mirach_health_problems)\\{code=[^},]*}", ""));
         try (Stream<Path> dashboards = Files.list(CONF.resolve("grafana"))) {
             for (Path dashboard : dashboards.toList()) {
                 queries.addAll(

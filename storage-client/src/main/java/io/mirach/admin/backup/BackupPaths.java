@@ -17,6 +17,7 @@ public final class BackupPaths {
     public static final String BACKUP = BACKUPS + "/{number}";
     public static final String VERIFY = BACKUP + "/verify";
     public static final String SUMMARY = "/v1/backup-summary";
+    public static final String OF_VOLUME = "/v1/volumes/{name}/backups";
     public static final String UNPROTECTED = "/v1/volumes-without-backups";
     public static final String RESTORES = "/v1/restores";
     public static final String RESTORE = RESTORES + "/{id}";

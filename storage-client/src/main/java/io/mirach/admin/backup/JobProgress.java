@@ -1,5 +1,6 @@
 package io.mirach.admin.backup;
 
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -7,4 +8,8 @@ import java.util.Optional;
  *
  * @param totalBytes 0 while that is not known
  */
-public record JobProgress(String worker, long doneBytes, long totalBytes, Optional<Long> leftMs) {}
+public record JobProgress(String worker, long doneBytes, long totalBytes, Optional<Long> leftMs) {
+    public JobProgress {
+        Objects.requireNonNull(worker, "worker");
+    }
+}

@@ -173,6 +173,23 @@ public final class StatusCommand extends ReadCommand<StatusView> {
                         + " free of "
                         + ByteSize.format(capacity.totalBytes())
                         + " raw");
+        status.backups().ifPresent(backups -> out.println("  backups      " + backups(backups)));
+    }
+
+    private static String backups(StatusView.Backups backups) {
+        return backups.withBackups()
+                + (backups.withBackups() == 1 ? " volume with, " : " volumes with, ")
+                + backups.withoutBackups()
+                + " without"
+                + backups.oldest()
+                        .map(
+                                age ->
+                                        "; furthest behind: "
+                                                + age.volume()
+                                                + ", "
+                                                + Wording.age(age.ageMs()))
+                        .orElse("")
+                + (backups.standbys() > 0 ? "; standbys: " + backups.standbys() : "");
     }
 
     private static String copying(StatusView.Copying copying) {

@@ -1,6 +1,9 @@
 package io.mirach.model.backup;
 
+import com.fasterxml.jackson.annotation.JsonTypeName;
+
 /** Why work on backups failed, and what to do about it. */
+@JsonTypeName("BackupProblem") // The API has another Problem.
 public record Problem(String code, String message, String remedy) {
     private static final int MAX_CHARS = 1000;
 

@@ -24,6 +24,7 @@ import io.mirach.admin.backup.StandbyRequest;
 import io.mirach.admin.backup.StandbyView;
 import io.mirach.admin.backup.StoredChainView;
 import io.mirach.admin.backup.UnprotectedView;
+import io.mirach.admin.backup.VolumeBackupsView;
 import io.mirach.admin.backup.work.JobReport;
 import io.mirach.admin.backup.work.WorkRequest;
 import io.mirach.admin.backup.work.WorkView;
@@ -37,9 +38,12 @@ import io.mirach.server.admin.http.Paging;
 import io.mirach.server.admin.http.Parameter;
 import io.mirach.server.admin.http.Query;
 import io.mirach.server.admin.volume.NamedVolume;
+import io.mirach.server.admin.watch.Words;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
@@ -103,6 +107,7 @@ final class BackupRoutes {
         routes.post(BackupPaths.SCHEDULES, Permission.MAINTAIN)
                 .named("scheduleBackups", "Back volumes up together, on a schedule")
                 .body(BackupScheduleRequest.class)
+                .destroys()
                 .lists(
                         ChainView.class,
                         (admin, request) ->
@@ -121,28 +126,41 @@ final class BackupRoutes {
                 .answers(
                         BackupSummaryView.class,
                         (admin, request) -> admin.backupDesk().reports().summary());
+        routes.get(BackupPaths.OF_VOLUME, Permission.SEE_VOLUMES)
+                .named("getVolumeBackups", "Show how a volume is backed up")
+                .answers(
+                        VolumeBackupsView.class,
+                        (admin, request) -> admin.chainAdmin().ofVolume(NamedVolume.of(request)));
         routes.get(BackupPaths.UNPROTECTED, Permission.SEE_VOLUMES)
                 .named("listVolumesWithoutBackups", "List the volumes that have no backups")
+                .takes(Parameter.Q)
                 .paged()
                 .lists(
                         UnprotectedView.class,
                         (admin, request) ->
                                 Paging.byName(
                                         request,
-                                        admin.backupDesk().reports().unprotected().toList(),
+                                        admin.backupDesk()
+                                                .reports()
+                                                .unprotected()
+                                                .filter(sought(request, UnprotectedView::volume))
+                                                .toList(),
                                         UnprotectedView::volume));
     }
 
     private static void addChains(ApiRoutes routes) {
         routes.get(BackupPaths.CHAINS, Permission.SEE_VOLUMES)
                 .named("listChains", "List this cluster's chains of backups")
+                .takes(Parameter.Q)
                 .paged()
                 .lists(
                         ChainView.class,
                         (admin, request) ->
                                 Paging.byName(
                                         request,
-                                        admin.backupDesk().reports().chains(),
+                                        admin.backupDesk().reports().chains().stream()
+                                                .filter(sought(request, ChainView::volume))
+                                                .toList(),
                                         BackupReports::placeOf));
         routes.get(BackupPaths.CHAIN, Permission.SEE_VOLUMES)
                 .named("getChain", "Show a chain")
@@ -180,13 +198,15 @@ final class BackupRoutes {
     private static void addRestores(ApiRoutes routes) {
         routes.get(BackupPaths.RESTORES, Permission.SEE_VOLUMES)
                 .named("listRestores", "List the restores")
+                .takes(Parameter.Q)
                 .paged()
                 .lists(
                         RestoreView.class,
                         (admin, request) ->
                                 byNumber(
                                         request,
-                                        admin.backupDesk().reports().restores().stream(),
+                                        admin.backupDesk().reports().restores().stream()
+                                                .filter(sought(request, RestoreView::volume)),
                                         RestoreView::id));
         routes.post(BackupPaths.RESTORES, Permission.CHANGE_VOLUMES)
                 .named("restoreBackup", "Make a new volume of a backup")
@@ -212,13 +232,15 @@ final class BackupRoutes {
     private static void addStandbys(ApiRoutes routes) {
         routes.get(BackupPaths.STANDBYS, Permission.SEE_VOLUMES)
                 .named("listStandbys", "List the standbys")
+                .takes(Parameter.Q)
                 .paged()
                 .lists(
                         StandbyView.class,
                         (admin, request) ->
                                 byNumber(
                                         request,
-                                        admin.backupDesk().reports().standbys().stream(),
+                                        admin.backupDesk().reports().standbys().stream()
+                                                .filter(sought(request, BackupRoutes::namesOf)),
                                         StandbyView::id));
         routes.post(BackupPaths.STANDBYS, Permission.MAINTAIN)
                 .named("createStandby", "Have volumes follow another cluster's backups")
@@ -353,6 +375,16 @@ final class BackupRoutes {
                         admin.chainAdmin().storedChains(request.pathParam("name"), after),
                         chain -> new Paging.Cursor(chain.id().toString(), 0))
                 .toList();
+    }
+
+    private static <T> Predicate<T> sought(Context request, Function<T, String> names) {
+        Words words = Words.of(Query.of(request).text(Parameter.Q).orElse(""));
+        return each -> words.areIn(() -> names.apply(each));
+    }
+
+    private static String namesOf(StandbyView standby) {
+        return String.join(
+                " ", standby.volumes().stream().map(StandbyView.Member::volume).toList());
     }
 
     private static <T> List<T> byNumber(

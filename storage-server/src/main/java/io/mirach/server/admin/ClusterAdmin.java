@@ -16,6 +16,7 @@ import io.mirach.server.admin.backup.KeyAdmin;
 import io.mirach.server.admin.gateway.AccessAdmin;
 import io.mirach.server.admin.gateway.GatewayAdmin;
 import io.mirach.server.admin.gateway.HostAdmin;
+import io.mirach.server.admin.health.BackupHealth;
 import io.mirach.server.admin.health.RecoveredCluster;
 import io.mirach.server.admin.health.SecurityReport;
 import io.mirach.server.admin.health.StatusAdmin;
@@ -133,6 +134,11 @@ public final class ClusterAdmin {
         return statusAdmin().statusIfKnown();
     }
 
+    /** As {@link #health}. */
+    public Optional<BackupHealth> backupHealth() {
+        return statusAdmin().backupsIfKnown();
+    }
+
     /** What is in force. */
     int level() {
         leader.awaitReady();
@@ -157,7 +163,8 @@ public final class ClusterAdmin {
                 parts.survey(),
                 parts.lastAnswer(),
                 parts.clock(),
-                parts.outlook());
+                parts.outlook(),
+                backupDesk());
     }
 
     WatchAdmin watchAdmin() {

@@ -143,6 +143,7 @@ public final class ClusterMember implements AutoCloseable {
                                 keeper.usage(),
                                 replicas.backfills().progress()));
         metrics.showHealth(admin::health);
+        metrics.showBackups(admin::backupHealth);
         followAddresses(config);
 
         map.onTopologyVersion(hosted::serve);

@@ -6,6 +6,7 @@ import io.mirach.metrics.Metrics;
 import io.mirach.model.ClusterImage;
 import io.mirach.raft.CommandTimes;
 import io.mirach.raft.RaftMemory;
+import io.mirach.server.admin.health.BackupHealth;
 import io.mirach.server.chunk.VolumeTimes;
 import io.mirach.server.cluster.ClusterMap;
 import io.mirach.server.cluster.VolumeHeads;
@@ -20,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * All that a node measures: its JVM, its requests, and, once it belongs to a cluster, its replicas
@@ -155,6 +157,48 @@ public final class NodeMetrics implements AutoCloseable {
                                         code,
                                         "severity",
                                         reasons.get(0).severity().name()));
+    }
+
+    /** As {@link #showHealth}, for backups and standbys. */
+    public void showBackups(Supplier<Optional<BackupHealth>> source) {
+        ChangingGauges gauges = metrics.changingGauges();
+        metrics.changing(
+                () -> {
+                    ChangingGauges.Look look = gauges.look();
+                    source.get().ifPresent(backups -> showAges(backups, look));
+                    look.show();
+                });
+    }
+
+    private static void showAges(BackupHealth backups, ChangingGauges.Look look) {
+        look.add(
+                "mirach_volumes_without_backups",
+                "Volumes that have no schedule of backups, or no backup yet.",
+                backups.summary().withoutBackups());
+        add(
+                look,
+                "mirach_backup_age_seconds",
+                "Age of a volume's newest backup.",
+                backups.backupAges());
+        add(
+                look,
+                "mirach_standby_age_seconds",
+                "Age of what a standby holds.",
+                backups.standbyAges());
+    }
+
+    private static void add(
+            ChangingGauges.Look look, String name, String help, Stream<StatusView.BackupAge> ages) {
+        ages.forEach(
+                age ->
+                        look.add(
+                                name,
+                                help,
+                                age.ageMs() / 1e3,
+                                "store",
+                                age.store(),
+                                "volume",
+                                age.volume()));
     }
 
     /** See {@link Metrics#page}. */

@@ -180,7 +180,16 @@ class UpgradeTest {
                 new MetaLeader(map, meta, observations, null, null, clock, connections)
                         .as(Caller.local("root", "node-1"), "POST /v1/cluster/upgrade");
 
-        new StatusAdmin(leader, observations, upgrade, null, null, Optional::empty, clock, null)
+        new StatusAdmin(
+                        leader,
+                        observations,
+                        upgrade,
+                        null,
+                        null,
+                        Optional::empty,
+                        clock,
+                        null,
+                        null)
                 .raiseLevel();
         beat(ClusterLevel.NEWEST, 1, 2, 3);
 

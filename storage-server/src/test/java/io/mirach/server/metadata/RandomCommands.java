@@ -1,6 +1,7 @@
 package io.mirach.server.metadata;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
@@ -144,6 +145,11 @@ final class RandomCommands {
             List<JsonSubTypes.Type> fitting =
                     kinds().stream().filter(kind -> type.isAssignableFrom(kind.value())).toList();
             return next(fitting.get(random.nextInt(fitting.size())));
+        } else if (type.isAnnotationPresent(JsonSubTypes.class)) {
+            JsonSubTypes.Type[] all = type.getAnnotation(JsonSubTypes.class).value();
+            JsonSubTypes.Type kind = all[random.nextInt(all.length)];
+            return record(kind.value())
+                    .put(type.getAnnotation(JsonTypeInfo.class).property(), kind.name());
         } else if (type.isRecord()) {
             return record(type);
         }

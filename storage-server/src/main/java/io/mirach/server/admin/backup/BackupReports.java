@@ -8,7 +8,9 @@ import io.mirach.admin.backup.KeyView;
 import io.mirach.admin.backup.RestoreView;
 import io.mirach.admin.backup.StandbyView;
 import io.mirach.admin.backup.UnprotectedView;
+import io.mirach.admin.backup.VolumeBackupsView;
 import io.mirach.model.Volume;
+import io.mirach.model.VolumeId;
 import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.BackupRule;
 import io.mirach.model.backup.BackupStore;
@@ -23,10 +25,10 @@ import io.mirach.server.metadata.backup.Follower;
 import io.mirach.server.metadata.backup.Retention;
 import io.mirach.server.metadata.backup.Schedule;
 import io.mirach.server.metadata.backup.WrappingKey;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -85,10 +87,23 @@ public final class BackupReports {
 
     /** By volume and store, the oldest first. */
     public List<ChainView> chains() {
-        return visibleChains()
-                .map(this::view)
-                .sorted(Comparator.comparing(BackupReports::placeOf))
-                .toList();
+        return sorted(visibleChains());
+    }
+
+    private List<ChainView> sorted(Stream<Chain> chains) {
+        Map<String, ChainView> byPlace = new TreeMap<>();
+        chains.map(this::view).forEach(view -> byPlace.put(placeOf(view), view));
+        return List.copyOf(byPlace.values());
+    }
+
+    VolumeBackupsView ofVolume(VolumeId volume) {
+        Optional<Follower> follower =
+                backups.followerOf(volume)
+                        .filter(each -> each.members().stream().anyMatch(this::sees));
+        return new VolumeBackupsView(
+                sorted(backups.chainsOf(volume).stream().filter(this::sees)),
+                follower.filter(Follower::standby).map(this::standby),
+                follower.filter(each -> !each.standby()).map(this::restore));
     }
 
     public ChainView chain(UUID id) {

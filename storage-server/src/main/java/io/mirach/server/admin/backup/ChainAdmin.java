@@ -5,6 +5,7 @@ import io.mirach.admin.backup.BackupScheduleRequest;
 import io.mirach.admin.backup.BackupView;
 import io.mirach.admin.backup.ChainView;
 import io.mirach.admin.backup.StoredChainView;
+import io.mirach.admin.backup.VolumeBackupsView;
 import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.model.VolumeId;
 import io.mirach.model.backup.BackupId;
@@ -90,6 +91,10 @@ public final class ChainAdmin {
     private List<ChainView> ordered(List<Schedule> schedules) {
         schedules.forEach(schedule -> desk.workers().forget(BackupPlan.subjectOf(schedule)));
         return desk.reports().chainsOf(schedules.stream());
+    }
+
+    public VolumeBackupsView ofVolume(NamedVolume named) {
+        return desk.reports().ofVolume(named.in(desk.leader().readyImage()).id());
     }
 
     public void unschedule(UUID chain) {

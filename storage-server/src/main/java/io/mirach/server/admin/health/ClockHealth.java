@@ -62,7 +62,7 @@ final class ClockHealth {
         return reasons;
     }
 
-    private static String span(long ms) {
+    static String span(long ms) {
         long seconds = (ms + 500) / 1000;
         if (seconds < 7200) {
             return seconds < 120 ? seconds + " s" : seconds / 60 + " min";

@@ -116,7 +116,8 @@ final class HealthReport {
                 whole ? reports.attachments() : List.of(),
                 Optional.empty(),
                 Optional.empty(),
-                whole ? hosts : List.of());
+                whole ? hosts : List.of(),
+                Optional.empty());
     }
 
     private static int count(List<PgView> groups, PgView.Condition condition) {

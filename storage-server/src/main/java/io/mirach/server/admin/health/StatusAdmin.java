@@ -6,10 +6,12 @@ import io.mirach.admin.SpaceView;
 import io.mirach.admin.StatusView;
 import io.mirach.admin.UpgradeView;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Replica;
 import io.mirach.model.StorageNode;
 import io.mirach.model.Volume;
 import io.mirach.protocol.MirachException;
+import io.mirach.server.admin.backup.BackupDesk;
 import io.mirach.server.admin.http.Paging;
 import io.mirach.server.admin.leader.ClusterReports;
 import io.mirach.server.admin.leader.DiskReports;
@@ -52,6 +54,7 @@ public final class StatusAdmin {
     private final Supplier<Optional<HeartbeatReply>> lastAnswer;
     private final ClusterClock clock;
     private final Outlook outlook;
+    private final BackupDesk backups;
 
     /**
      * @param lastAnswer what the meta leader last said to this node
@@ -64,7 +67,8 @@ public final class StatusAdmin {
             StoredBytesSurvey survey,
             Supplier<Optional<HeartbeatReply>> lastAnswer,
             ClusterClock clock,
-            Outlook outlook) {
+            Outlook outlook,
+            BackupDesk backups) {
         this.leader = leader;
         this.observations = observations;
         this.upgrade = upgrade;
@@ -73,6 +77,7 @@ public final class StatusAdmin {
         this.lastAnswer = lastAnswer;
         this.clock = clock;
         this.outlook = outlook;
+        this.backups = backups;
     }
 
     /** The cluster as this node knows it. */
@@ -169,13 +174,27 @@ public final class StatusAdmin {
     }
 
     private StatusView completed(ClusterImage image, StatusView status) {
-        return status.withReasons(
-                        new DiskHealth(image, leader.level().inForce(), outlook.replaceAfterMs())
-                                .of(new DiskReports(image, observations, outlook).all()))
-                .withReasons(ClockHealth.of(clock.time(), clock.differing()))
-                .withReasons(new RecoveredCluster(leader, observations).reasons())
-                .with(upgrade.view())
-                .with(security.view());
+        StatusView whole =
+                status.withReasons(
+                                new DiskHealth(
+                                                image,
+                                                leader.level().inForce(),
+                                                outlook.replaceAfterMs())
+                                        .of(new DiskReports(image, observations, outlook).all()))
+                        .withReasons(ClockHealth.of(clock.time(), clock.differing()))
+                        .withReasons(new RecoveredCluster(leader, observations).reasons())
+                        .with(upgrade.view())
+                        .with(security.view());
+        return backupsIfKnown()
+                .map(known -> whole.withReasons(known.reasons()).with(known.counts()))
+                .orElse(whole);
+    }
+
+    /** Empty unless this node leads, at a level that has backups. Never blocks. */
+    public Optional<BackupHealth> backupsIfKnown() {
+        return leader.isThisNode() && leader.level().inForce() >= ClusterLevel.BACKUPS
+                ? Optional.of(BackupHealth.of(backups.reportsAsKnown(), clock.millis()))
+                : Optional.empty();
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.mirach.server.admin.openapi;
 
+import com.fasterxml.jackson.annotation.JsonTypeName;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -113,6 +114,9 @@ final class Schemas {
 
     /** {@code StatusView.Reason} is StatusReason. */
     static String nameOf(Class<?> type) {
+        if (type.isAnnotationPresent(JsonTypeName.class)) {
+            return type.getAnnotation(JsonTypeName.class).value();
+        }
         Class<?> outer = type.getEnclosingClass();
         return (outer == null ? "" : nameOf(outer).replaceAll("View$", "")) + type.getSimpleName();
     }

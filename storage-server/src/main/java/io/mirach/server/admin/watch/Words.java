@@ -8,10 +8,10 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** What somebody searches for: each word must be somewhere, in any case. */
-record Words(List<String> all) {
+public record Words(List<String> all) {
     private static final int MAX_WORDS = 16;
 
-    static Words of(String text) {
+    public static Words of(String text) {
         List<String> words =
                 Stream.of(text.toLowerCase(Locale.ROOT).split("\\s+"))
                         .filter(word -> !word.isEmpty())
@@ -23,7 +23,7 @@ record Words(List<String> all) {
         return new Words(words);
     }
 
-    boolean areIn(Supplier<String> text) {
+    public boolean areIn(Supplier<String> text) {
         return all.isEmpty()
                 || all.stream().allMatch(text.get().toLowerCase(Locale.ROOT)::contains);
     }

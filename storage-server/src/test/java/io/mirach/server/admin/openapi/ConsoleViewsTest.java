@@ -28,6 +28,10 @@ class ConsoleViewsTest {
     private static final Map<String, String> ANSWERS =
             Map.ofEntries(
                     entry("Access", "AccessView"),
+                    entry("Backup", "BackupView"),
+                    entry("BackupStore", "BackupStore"),
+                    entry("BackupSummary", "BackupSummaryView"),
+                    entry("Chain", "ChainView"),
                     entry("Condition", "VolumeHealthView"),
                     entry("Explanation", "ExplanationView"),
                     entry("FoundRecords", "FoundRecords"),
@@ -37,11 +41,16 @@ class ConsoleViewsTest {
                     entry("LoadHistory", "HistoryView"),
                     entry("Overview", "OverviewView"),
                     entry("Project", "ProjectView"),
+                    entry("Promotion", "PromotionView"),
+                    entry("Restore", "RestoreView"),
                     entry("Session", "SessionView"),
+                    entry("Standby", "StandbyView"),
                     entry("Topology", "TopologyView"),
                     entry("Trashed", "TrashedView"),
                     entry("Tree", "TreeView"),
-                    entry("Volume", "VolumeView"));
+                    entry("Unprotected", "UnprotectedView"),
+                    entry("Volume", "VolumeView"),
+                    entry("VolumeBackups", "VolumeBackupsView"));
 
     private final Map<String, String> types = new HashMap<>();
     private final Set<String> reached = new HashSet<>();

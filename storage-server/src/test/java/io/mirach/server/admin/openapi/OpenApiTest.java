@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.mirach.admin.Routes;
+import io.mirach.admin.backup.BackupPaths;
 import io.mirach.model.VolumeId;
 import io.mirach.model.trust.AuditRecord;
 import io.mirach.protocol.ErrorCode;
@@ -36,19 +37,28 @@ class OpenApiTest {
     private static final List<Route> TABLE = ApiDescription.routes();
     private static final JsonNode DOCUMENT = OpenApi.of(TABLE);
 
+    private static final String KEY = "file-" + "0".repeat(32);
     // Records that need one of their optional fields, with a body for each choice.
     private static final Map<String, List<String>> CHOICES =
             Map.of(
                     "Audience",
                     List.of("{\"owner\":\"qemu\"}", "{\"clients\":[\"a\"]}"),
+                    "AddKeyRequest",
+                    List.of(
+                            "{\"name\":\"" + KEY + "\",\"project\":\"a\"}",
+                            "{\"name\":\"" + KEY + "\",\"volume\":\"a\"}"),
+                    "ErasureRequest",
+                    List.of("{\"project\":\"a\"}", "{\"volume\":\"a\"}"),
                     "SessionRequest",
                     List.of("{\"token\":\"a\"}", "{\"code\":\"a\"}"));
 
     @Test
     void itHasThePathsThatClientsKnow() throws IllegalAccessException {
         List<String> paths = new ArrayList<>(List.of("/healthz", "/metrics"));
-        for (Field field : Routes.class.getFields()) {
-            paths.add((String) field.get(null));
+        for (Class<?> table : List.of(Routes.class, BackupPaths.class)) {
+            for (Field field : table.getFields()) {
+                paths.add((String) field.get(null));
+            }
         }
         assertThat(DOCUMENT.get("paths").fieldNames()).toIterable().hasSameElementsAs(paths);
     }

@@ -1,0 +1,281 @@
+package io.mirach.server.admin.health;
+
+import io.mirach.admin.StatusView;
+import io.mirach.admin.StatusView.BackupAge;
+import io.mirach.admin.StatusView.Health;
+import io.mirach.admin.StatusView.Reason;
+import io.mirach.admin.backup.BackupSummaryView;
+import io.mirach.admin.backup.BackupView;
+import io.mirach.admin.backup.ChainView;
+import io.mirach.admin.backup.RestoreView;
+import io.mirach.admin.backup.StandbyView;
+import io.mirach.model.backup.Problem;
+import io.mirach.server.admin.backup.BackupReports;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BinaryOperator;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** What is wrong with backups and standbys, in reasons that do not grow with their number. Pure. */
+public record BackupHealth(
+        BackupSummaryView summary,
+        List<ChainView> chains,
+        List<RestoreView> restores,
+        List<StandbyView> standbys,
+        boolean lacksWorker,
+        long nowMs) {
+    private static final int MAX_ITEMS = 20;
+    private static final int MAX_CAUSES = 5;
+
+    private record Finding(String detail, String remedy) {}
+
+    private record Failure(String work, String store, Problem problem) {
+        String cause() {
+            return store + " " + problem.code();
+        }
+
+        Finding finding() {
+            return new Finding(
+                    work + " failed in store " + store + ": " + problem.message(),
+                    problem.remedy().isEmpty()
+                            ? "see the log of the backup worker"
+                            : problem.remedy());
+        }
+    }
+
+    static BackupHealth of(BackupReports reports, long nowMs) {
+        return new BackupHealth(
+                reports.summary(),
+                reports.chains(),
+                reports.restores(),
+                reports.standbys(),
+                reports.lacksWorker(),
+                nowMs);
+    }
+
+    /** Causes come before their effects, since the status advises the first remedy. */
+    List<Reason> reasons() {
+        return Stream.of(
+                        reason(
+                                "SPLIT_BRAIN",
+                                scheduled()
+                                        .filter(chain -> chain.successor().isPresent())
+                                        .map(BackupHealth::split)),
+                        reason("NO_BACKUP_WORKER", missingWorker()),
+                        failing(),
+                        reason(
+                                "BACKUP_DAMAGED",
+                                chains.stream()
+                                        .filter(BackupHealth::isDamaged)
+                                        .map(BackupHealth::damaged)),
+                        reason(
+                                "BACKUP_LATE",
+                                chains.stream().filter(ChainView::late).map(this::lateChain)),
+                        reason(
+                                "STANDBY_SUSPENDED",
+                                standbysThatAre(StandbyView.State.SUSPENDED)
+                                        .map(BackupHealth::suspended)),
+                        reason(
+                                "STANDBY_LATE",
+                                standbysThatAre(StandbyView.State.FOLLOWING)
+                                        .filter(StandbyView::late)
+                                        .map(this::lateStandby)))
+                .flatMap(Function.identity())
+                .toList();
+    }
+
+    /** A volume with several stores is as well protected as in the best of them. */
+    StatusView.Backups counts() {
+        Comparator<BackupAge> byAge = Comparator.comparingLong(BackupAge::ageMs);
+        Map<String, BackupAge> newest =
+                backupAges()
+                        .collect(
+                                Collectors.toMap(
+                                        BackupAge::volume,
+                                        age -> age,
+                                        BinaryOperator.minBy(byAge)));
+        return new StatusView.Backups(
+                summary.withBackups(),
+                summary.withoutBackups(),
+                summary.standbys(),
+                newest.values().stream().max(byAge));
+    }
+
+    /** Of the newest backup of each scheduled chain. */
+    public Stream<BackupAge> backupAges() {
+        return scheduled().flatMap(chain -> ageOf(chain).stream());
+    }
+
+    /** Of what each volume of a standby holds. */
+    public Stream<BackupAge> standbyAges() {
+        return standbys.stream().flatMap(this::agesOf);
+    }
+
+    private Optional<BackupAge> ageOf(ChainView chain) {
+        return chain.newest().map(newest -> age(chain.volume(), chain.store(), newest.takenAtMs()));
+    }
+
+    private Stream<BackupAge> agesOf(StandbyView standby) {
+        return standby.volumes().stream()
+                .filter(member -> member.holds().isPresent())
+                .map(
+                        member ->
+                                age(
+                                        member.volume(),
+                                        standby.store(),
+                                        member.holds().orElseThrow().takenAtMs()));
+    }
+
+    private BackupAge age(String volume, String store, long takenAtMs) {
+        // The other site's clock may be ahead.
+        return new BackupAge(volume, store, Math.max(0, nowMs - takenAtMs));
+    }
+
+    private Stream<ChainView> scheduled() {
+        return chains.stream().filter(chain -> chain.state() == ChainView.State.SCHEDULED);
+    }
+
+    private Stream<RestoreView> restoring() {
+        return restores.stream().filter(restore -> restore.state() == RestoreView.State.RUNNING);
+    }
+
+    private Stream<StandbyView> standbysThatAre(StandbyView.State state) {
+        return standbys.stream().filter(standby -> standby.state() == state);
+    }
+
+    /** One for all findings, with the remedy of the first. */
+    private static Stream<Reason> reason(String code, Stream<Finding> findings) {
+        List<Finding> all = findings.toList();
+        if (all.isEmpty()) {
+            return Stream.empty();
+        }
+        int more = all.size() - 1;
+        return Stream.of(
+                new Reason(
+                        Health.WARN,
+                        code,
+                        all.get(0).detail() + (more > 0 ? " (and " + more + " more)" : ""),
+                        all.get(0).remedy(),
+                        all.stream()
+                                .limit(more > 0 ? MAX_ITEMS : 0)
+                                .map(Finding::detail)
+                                .toList()));
+    }
+
+    private Stream<Finding> missingWorker() {
+        return lacksWorker
+                ? Stream.of(
+                        new Finding(
+                                "no backup worker asks for work, so backups, restores and standbys wait",
+                                "start the worker's gateway, or add one: mirach gateway add NAME --backups"))
+                : Stream.empty();
+    }
+
+    private Stream<Reason> failing() {
+        List<Failure> all = new ArrayList<>();
+        for (ChainView chain : chains) {
+            add(all, "the backup of " + chain.volume(), chain.store(), chain.problem());
+            add(
+                    all,
+                    "the upkeep of the backups of " + chain.volume(),
+                    chain.store(),
+                    chain.upkeepProblem());
+        }
+        restoring()
+                .forEach(
+                        each ->
+                                add(
+                                        all,
+                                        "the restore of " + each.volume(),
+                                        each.store(),
+                                        each.problem()));
+        standbys.forEach(each -> add(all, "standby " + nameOf(each), each.store(), each.problem()));
+        return all.stream()
+                .collect(
+                        Collectors.groupingBy(
+                                Failure::cause, LinkedHashMap::new, Collectors.toList()))
+                .values()
+                .stream()
+                .limit(MAX_CAUSES)
+                .flatMap(alike -> reason("BACKUP_FAILING", alike.stream().map(Failure::finding)));
+    }
+
+    private static void add(
+            List<Failure> all, String work, String store, Optional<Problem> problem) {
+        problem.ifPresent(found -> all.add(new Failure(work, store, found)));
+    }
+
+    private static Finding split(ChainView chain) {
+        return new Finding(
+                "another site has promoted its standby of "
+                        + chain.volume()
+                        + ", which can still be written here",
+                "stop the guests at one site and see docs/standby.md; to follow the other site: mirach standby create "
+                        + chain.store()
+                        + "/"
+                        + chain.successor().orElseThrow()
+                        + " --fail-back");
+    }
+
+    private static boolean isDamaged(ChainView chain) {
+        return chain.state() != ChainView.State.REMOVING
+                && chain.newest().filter(BackupView::damaged).isPresent();
+    }
+
+    private static Finding damaged(ChainView chain) {
+        return new Finding(
+                "the newest backup of "
+                        + chain.volume()
+                        + " in store "
+                        + chain.store()
+                        + " is damaged",
+                chain.state() == ChainView.State.ENDED
+                        ? "its chain has ended; verify the older ones, and remove it: mirach backup rm "
+                                + chain.store()
+                                + "/"
+                                + chain.id()
+                                + " --number "
+                                + chain.newest().orElseThrow().number()
+                        : "check the store, and make a sound one: mirach backup now "
+                                + chain.volume());
+    }
+
+    private Finding lateChain(ChainView chain) {
+        return new Finding(
+                chain.volume() + " has " + worded(ageOf(chain)) + " in store " + chain.store(),
+                "if backups take too long, raise limits.backup-rate or add a worker; to see them: mirach backup ls");
+    }
+
+    private Finding lateStandby(StandbyView standby) {
+        return new Finding(
+                "standby " + nameOf(standby) + " holds " + worded(agesOf(standby).findFirst()),
+                "check that the other site still backs up to store "
+                        + standby.store()
+                        + "; if that site is lost, see docs/standby.md");
+    }
+
+    private static Finding suspended(StandbyView standby) {
+        return new Finding(
+                "standby " + nameOf(standby) + " is suspended since the meta group was recovered",
+                "unless it had been promoted, resume it: mirach standby create "
+                        + standby.store()
+                        + "/"
+                        + standby.volumes().get(0).chain()
+                        + " --fail-back");
+    }
+
+    private static String worded(Optional<BackupAge> newest) {
+        return newest.map(age -> "no backup newer than " + ClockHealth.span(age.ageMs()))
+                .orElse("no backup yet");
+    }
+
+    private static String nameOf(StandbyView standby) {
+        return standby.volumes().get(0).volume();
+    }
+}

@@ -1,0 +1,70 @@
+import { v1 } from "../api/http.js";
+import { action, actionButton, actionColumn } from "../forms/actions.js";
+import { order, post } from "../forms/orders.js";
+import { mirach } from "../text/shell.js";
+import { localTime } from "../text/units.js";
+import { someOf } from "../text/words.js";
+import { p } from "../ui/elements.js";
+import { empty, note } from "../ui/layout.js";
+import { snippet } from "../ui/snippet.js";
+import { standbyState, taken, volumeLink } from "./cells.js";
+import { useList } from "./list.js";
+
+/** @import { Promotion, Standby } from "../api/views.js" */
+/** @import { PageProps } from "../frame/pages.js" */
+/** @import { Column } from "../ui/table.js" */
+
+/** @param {PageProps} props */
+export function StandbysPage({ top }) {
+  const none = empty(
+    "copy",
+    "No standbys",
+    "A standby follows the backups of another site, and can take over from it. See docs/standby.md.",
+    snippet("mirach standby create STORE/VOLUME"),
+  );
+  return [top(), useList(v1`/standbys`, ({ id }) => id, COLUMNS, none)];
+}
+
+/** @type {Column<Standby>[]} */
+const COLUMNS = [
+  { title: "Volumes", cell: ({ volumes }) => volumes.map((member) => p(volumeLink(member))) },
+  { title: "State", cell: standbyState },
+  { title: "Store", look: "medium", cell: ({ store }) => store },
+  {
+    title: "Holds the backup of",
+    look: "medium",
+    cell: ({ volumes: [{ holds }] }) => [taken(holds), holds?.last && note("The last one: its source is demoted.")],
+  },
+  actionColumn(
+    (standby) => standby.state === "FOLLOWING" && standby.volumes[0].holds && actionButton(promote(standby), "small"),
+  ),
+];
+
+/** @param {Standby} standby */
+const promote = ({ id, volumes }) =>
+  action("Promote", "MAINTAIN", () => {
+    const names = volumes.map(({ volume }) => volume);
+    return {
+      title: `Promote ${someOf(names, 3)}`,
+      verb: "Promote",
+      about: "The standby catches up if its store answers. Then its volumes can be used here, and follow no more.",
+      plan: () => ({
+        orders: [order(mirach("standby promote", [names[0]]), post(v1`/standbys/${id}/promote`, {}))],
+        loss: !volumes[0].holds?.last && {
+          name: names[0],
+          text: "Stop the guests at the other site first. What they wrote after the newest backup will be missing here.",
+        },
+        done: `Promoted ${someOf(names, 3)}`,
+        result: promoted,
+      }),
+    };
+  });
+
+/** @param {unknown} answer */
+function promoted(answer) {
+  const { volumes, caughtUp } = /** @type {Promotion} */ (answer);
+  return [
+    ...volumes.map(({ volume, holds }) => holds && p(`${volume} holds the backup of ${localTime(holds.takenAtMs)}.`)),
+    !caughtUp && p("It could not catch up, so the store may have newer backups."),
+  ];
+}
