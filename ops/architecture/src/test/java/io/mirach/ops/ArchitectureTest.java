@@ -74,6 +74,9 @@ class ArchitectureTest {
     static final ArchRule awsSdkStaysInTheBackupStore =
             noClasses()
                     .that(not(resideInAPackage("io.mirach.backup.store..")))
+                    // It makes the buckets of tests.
+                    .and()
+                    .doNotHaveFullyQualifiedName(CHAOS + ".cluster.S3Server")
                     .should()
                     .dependOnClassesThat(resideInAPackage("software.amazon.."));
 

@@ -8,6 +8,7 @@ import io.mirach.admin.backup.StoredChainView;
 import io.mirach.backup.key.KeyFiles;
 import io.mirach.model.backup.BackupId;
 import io.mirach.model.backup.Problem;
+import io.mirach.model.backup.Successor;
 import io.mirach.protocol.ErrorCode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -131,7 +132,7 @@ class CatalogTest {
         StoredChain old = chain(0, 1).chain;
         StoredChain promoted = chain(100, 0).chain;
         promoted.markSuccessorOf(new BackupId(old.id(), 1));
-        assertThat(old.successor()).hasValue(new StoredChain.Successor(promoted.id(), 1));
+        assertThat(old.successor()).hasValue(new Successor(promoted.id(), 1));
         assertThat(promoted.successor()).isEmpty();
         assertThat(StoredChain.all(store)).containsExactlyInAnyOrder(old.id(), promoted.id());
     }
