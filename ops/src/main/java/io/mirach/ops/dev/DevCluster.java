@@ -212,6 +212,10 @@ final class DevCluster {
                 "every placement group to have a leader");
     }
 
+    DevKey key() {
+        return new DevKey(folder, admin, progress);
+    }
+
     /** Creates the volume unless there is one of that name. */
     void ensureVolume(String name, long sizeBytes) throws InterruptedException {
         boolean exists =

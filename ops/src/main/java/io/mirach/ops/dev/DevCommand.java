@@ -68,7 +68,8 @@ final class DevCommand implements Callable<Integer> {
 
     @Option(
             names = "--reset",
-            description = "Stop the cluster and delete all its data; then start anew.")
+            description =
+                    "Stop the cluster and delete all its data but the keys of backups; then start anew.")
     boolean reset;
 
     @Option(
@@ -119,6 +120,7 @@ final class DevCommand implements Callable<Integer> {
             stopAndMaybeClear(folder);
         }
         DevForeground foreground = new DevForeground(cluster, out(), progress(), context().clock());
+        Optional<Path> key;
         try (FileChannel lock = folder.lock()) {
             assert lock.isOpen();
             if (cluster.processes().stream().anyMatch(p -> p.running().isPresent())) {
@@ -129,8 +131,9 @@ final class DevCommand implements Callable<Integer> {
             }
             foreground.stopAtExit();
             foreground.start(volume, sizeBytes);
+            key = cluster.key().ensure();
         }
-        printServing(cluster);
+        printServing(cluster, key);
         if (detach) {
             foreground.leaveRunning();
             return ExitCode.OK.number();
@@ -193,6 +196,9 @@ final class DevCommand implements Callable<Integer> {
             if (reset) {
                 folder.clear();
                 progress().tell("deleted the dev cluster in " + folder.path());
+                if (Files.exists(folder.keys())) {
+                    progress().tell("kept the keys of its backups in " + folder.keys());
+                }
             } else {
                 out().println(
                                 ran
@@ -216,7 +222,7 @@ final class DevCommand implements Callable<Integer> {
         }
         if (down.isEmpty()) {
             cluster.ensureVolume(volume, sizeBytes);
-            printServing(cluster);
+            printServing(cluster, cluster.key().ensure());
             return ExitCode.OK.number();
         }
         String name = down.get(0).name();
@@ -230,7 +236,7 @@ final class DevCommand implements Callable<Integer> {
         return ExitCode.REFUSED.number();
     }
 
-    private void printServing(DevCluster cluster) {
+    private void printServing(DevCluster cluster, Optional<Path> key) {
         String tcp = NbdUri.ofExport("nbd://" + cluster.settings().nbdAddress(), volume);
         String unix = NbdUri.ofUnixSocket(folder().socket(), volume);
         String endpoint =
@@ -246,6 +252,11 @@ final class DevCommand implements Callable<Integer> {
         out.println("the console is at");
         out.println("  http://" + cluster.settings().httpAddress(1) + "/");
         out.println();
+        if (key.isPresent()) {
+            out.println("the key of its backups is");
+            out.println("  " + key.get());
+            out.println();
+        }
         out.println("try");
         out.println("  mirach status" + endpoint);
         out.println("  nbdinfo " + tcp);

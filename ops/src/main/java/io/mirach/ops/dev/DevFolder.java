@@ -31,7 +31,7 @@ final class DevFolder {
     /** Linux's limit on the path of a unix socket, without the closing zero. */
     private static final int MAX_SOCKET_PATH_BYTES = 107;
 
-    /** All that a dev cluster puts here; {@link #clear} removes nothing else. */
+    /** What a dev cluster puts here beside keys; {@link #clear} removes nothing else. */
     private static final Pattern OWN_FILES =
             Pattern.compile(
                     "(node-[0-9]+|gateway)(\\.(pid|log|yaml))?|nbd\\.sock|endpoint"
@@ -52,6 +52,11 @@ final class DevFolder {
 
     Path socket() {
         return folder.resolve("nbd.sock");
+    }
+
+    /** Not removed with the cluster: backups elsewhere need them. */
+    Path keys() {
+        return folder.resolve("keys");
     }
 
     Path endpointFile() {
@@ -100,7 +105,9 @@ final class DevFolder {
             make();
             try (Stream<Path> files = Files.list(folder)) {
                 Optional<Path> foreign =
-                        files.filter(f -> !f.equals(lockFile())).filter(f -> !isOwn(f)).findFirst();
+                        files.filter(f -> !f.equals(lockFile()) && !f.equals(keys()))
+                                .filter(f -> !isOwn(f))
+                                .findFirst();
                 if (foreign.isPresent()) {
                     throw new MirachException(
                                     ErrorCode.CONFLICT,
@@ -189,6 +196,7 @@ final class DevFolder {
                             "nvme://" + settings.nvmeAddress()));
             gateway.put("state-dir", folder.resolve("gateway").toString());
             gateway.put("auto-attach", true);
+            gateway.put("backups", Map.of("keys", keys().toString()));
             writeYaml("gateway.yaml", gateway);
             write("endpoint", settings.endpoints() + "\n");
         } catch (IOException e) {

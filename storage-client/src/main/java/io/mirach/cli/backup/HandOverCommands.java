@@ -10,8 +10,14 @@ import io.mirach.admin.backup.PromoteRequest;
 import io.mirach.admin.backup.PromotionView;
 import io.mirach.admin.backup.StandbyView;
 import io.mirach.cli.ChangeCommand;
+import io.mirach.cli.CliClock;
+import io.mirach.cli.MirachCommand;
+import io.mirach.cli.Progress;
 import io.mirach.cli.Wording;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -37,6 +43,8 @@ final class HandOverCommands {
                 "  mirach standby promote db-data --lossless    after 'standby demote' at the other site"
             })
     static final class Promote extends StandbyCommands.OfStandby {
+        private static final Duration CATCH_UP_LIMIT = Duration.ofMinutes(5);
+
         @Option(names = "--now", description = "Do not catch up.")
         boolean now;
 
@@ -62,12 +70,35 @@ final class HandOverCommands {
             if (!now) {
                 progress().tell("catching up with " + standby.store());
             }
-            PromotionView promotion =
-                    backups.promote(standby.id(), new PromoteRequest(now, lossless));
+            PromotionView promotion = promote(client, standby.id());
             StandbyCommands.printHeld(promotion.volumes(), out);
             out.flush();
             awaitOpen(backups, standby);
             out.println("promoted " + StandbyCommands.names(standby) + "; " + loss(promotion));
+        }
+
+        /** The API refuses while the standby is still applying a backup. */
+        private PromotionView promote(AdminClient client, long id) throws InterruptedException {
+            CliClock clock = MirachCommand.contextOf(spec).clock();
+            Progress progress = progress();
+            long startNanos = clock.nanoTime();
+            while (true) {
+                try {
+                    return new BackupClient(client).promote(id, new PromoteRequest(now, lossless));
+                } catch (MirachException e) {
+                    if (e.code() != ErrorCode.VOLUME_NOT_READY
+                            || clock.nanoTime() - startNanos > CATCH_UP_LIMIT.toNanos()) {
+                        throw e;
+                    }
+                    progress.tell(
+                            e.getMessage()
+                                    + standby(client)
+                                            .progress()
+                                            .map(job -> ": " + BackupWording.of(job))
+                                            .orElse(""));
+                }
+                clock.pause(Duration.ofMillis(200));
+            }
         }
 
         private static String loss(PromotionView promotion) {

@@ -263,7 +263,9 @@ public record BackupHealth(
     private static Finding suspended(StandbyView standby) {
         return new Finding(
                 "standby " + nameOf(standby) + " is suspended since the meta group was recovered",
-                "unless it had been promoted, resume it: mirach standby create "
+                "unless it had been promoted, resume it: mirach standby stop "
+                        + standby.volumes().get(0).volume()
+                        + "; mirach standby create "
                         + standby.store()
                         + "/"
                         + standby.volumes().get(0).chain()
