@@ -52,7 +52,7 @@ const CHAIN_COLUMNS = [
   { title: "Newest backup", look: "medium", cell: ({ newest }) => taken(newest) },
   { title: "Schedule", look: "wide", cell: rulesOf },
   { title: "Backups", look: "figure", cell: ({ backups }) => count(backups) },
-  { title: "Data", look: "figure wide", cell: ({ newest }) => size(newest && newest.dataBytes) },
+  { title: "Data", look: "figure widest", cell: ({ newest }) => size(newest && newest.dataBytes) },
   actionColumn((chain) => actionMenu(`${chain.store}/${chain.volume}`, chainActions(chain))),
 ];
 
