@@ -127,6 +127,7 @@ public final class Catalog {
                                 .filter(id -> !excluded.contains(id))
                                 .toList(),
                         id -> look(id, named));
+        all.forEach(found -> requireKeyInReach(source, found));
         List<Found> candidates =
                 all.stream()
                         .filter(
@@ -150,6 +151,22 @@ public final class Catalog {
                 candidates.isEmpty()
                         ? all.stream().flatMap(found -> found.failure().stream()).toList()
                         : List.of());
+    }
+
+    /** Such a chain may be the volume's newest, and an older one is no substitute. */
+    private static void requireKeyInReach(String name, Found found) {
+        Optional<MirachException> failure =
+                found.failure().filter(e -> e.code() == ErrorCode.KEY_UNAVAILABLE);
+        if (failure.isPresent()) {
+            throw new MirachException(
+                            ErrorCode.KEY_UNAVAILABLE,
+                            "chain %s may be of '%s', and cannot be opened: %s"
+                                    .formatted(found.chain().id, name, failure.get().getMessage()),
+                            failure.get())
+                    .withRemedy(
+                            failure.get().remedy()
+                                    + "; or give a chain's id in place of the volume's name");
+        }
     }
 
     private static long begunAtMs(Found found) {

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Function;
@@ -104,7 +105,12 @@ final class Following {
                             .filter(
                                     id ->
                                             (target.checked() && id.equals(held))
-                                                    || others.apply(id).stream().allMatch(there))
+                                                    || together(
+                                                                    id,
+                                                                    others.apply(id),
+                                                                    listed.keySet())
+                                                            .stream()
+                                                            .allMatch(there))
                             .findFirst()
                             .orElseThrow(
                                     () ->
@@ -119,6 +125,24 @@ final class Following {
                                                             "see 'mirach backup ls' at the other site")));
         }
         return newest;
+    }
+
+    /** Fails if a volume would go on while another one stays behind. */
+    private static List<BackupId> together(
+            BackupId own, List<BackupId> others, Set<UUID> followed) {
+        if (others.stream().map(BackupId::chain).filter(followed::contains).count()
+                < followed.size() - 1) {
+            throw new MirachException(
+                            ErrorCode.CONFLICT,
+                            "the standby's chains are no longer backed up together: backup "
+                                    + own.number()
+                                    + " of chain "
+                                    + own.chain()
+                                    + " lacks one of them")
+                    .withRemedy(
+                            "run 'mirach standby stop', then 'mirach standby create --fail-back'");
+        }
+        return others;
     }
 
     private void apply(List<Manifest> wanted) throws InterruptedException {

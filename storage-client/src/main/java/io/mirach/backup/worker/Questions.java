@@ -37,6 +37,7 @@ final class Questions {
                     .find(find.source(), find.atMs(), find.number(), find.excluded());
         }
         if (job instanceof BackupJob.WrapSample sample) {
+            sample.other().ifPresent(shop.keys()::unwrap);
             return shop.newKey(sample.key());
         }
         String key = ((BackupJob.MissKey) job).key();

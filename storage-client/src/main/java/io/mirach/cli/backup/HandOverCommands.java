@@ -102,8 +102,10 @@ final class HandOverCommands {
         }
 
         private static String loss(PromotionView promotion) {
-            if (promotion.volumes().stream()
-                    .allMatch(member -> StandbyCommands.held(member).last())) {
+            // The demotion may have been undone since.
+            if (promotion.caughtUp()
+                    && promotion.volumes().stream()
+                            .allMatch(member -> StandbyCommands.held(member).last())) {
                 return "the source was demoted, so nothing is lost";
             }
             return "what the source wrote later is not here"

@@ -306,7 +306,16 @@ final class KeyCommands {
                 out.println("added a version to " + holder.placeOf(key));
                 out.flush();
             }
-            KeyView rotated = new BackupClient(client).rotateKey(key);
+            KeyView rotated;
+            try {
+                rotated = new BackupClient(client).rotateKey(key);
+            } catch (MirachException failure) {
+                throw then(
+                        failure,
+                        "once all workers have the new version: mirach key rotate "
+                                + key
+                                + " --existing");
+            }
             if (!existing) {
                 rotated.sample().ifPresent(this::requireNewest);
             }

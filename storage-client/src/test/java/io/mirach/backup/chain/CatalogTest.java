@@ -128,6 +128,17 @@ class CatalogTest {
     }
 
     @Test
+    void anOlderChainIsNoSilentSubstituteForOneWhoseKeyIsOutOfReach() throws IOException {
+        UUID older = chain(0, 1).chain.id();
+        Path key = keys.fileOf(chain(100, 1).keyName);
+        Files.delete(key);
+        Files.createSymbolicLink(key, key.resolveSibling("unmounted"));
+
+        assertFails(ErrorCode.KEY_UNAVAILABLE, () -> at("disk", 999));
+        assertThat(at(older, 999)).isEqualTo(10);
+    }
+
+    @Test
     void aChainSeesItsSuccessor() {
         StoredChain old = chain(0, 1).chain;
         StoredChain promoted = chain(100, 0).chain;

@@ -45,6 +45,27 @@ class FollowingTest {
     }
 
     @Test
+    void aSetStandsStillOnceOneOfItsChainsIsLeftOut() {
+        List<BackupJob.Target> targets =
+                Stream.of(DATA, LOG)
+                        .map(
+                                chain ->
+                                        new BackupJob.Target(
+                                                new VolumeId(1),
+                                                new BackupId(chain, 3),
+                                                true,
+                                                Optional.empty()))
+                        .toList();
+        assertThatThrownBy(
+                        () ->
+                                Following.newestSets(
+                                        targets,
+                                        Map.of(DATA, List.of(3L, 4L), LOG, List.of(3L))::get,
+                                        id -> List.of(new BackupId(new UUID(0, 3), 1))))
+                .hasMessageContaining("no longer backed up together");
+    }
+
+    @Test
     void aStoreThatHasOnlyOlderBackupsIsNotTakenForUpToDate() {
         assertThatThrownBy(() -> newest(List.of(2L), List.of(2L)))
                 .hasMessageContaining("no whole set");

@@ -14,7 +14,7 @@ class WorkersTest {
     private final Workers workers = new Workers(nowMs::get).in(1);
 
     private static BackupPlan.Due due(String subject, BackupPlan.Lane lane, String store) {
-        return BackupPlan.Due.of(subject, lane, store, () -> new BackupJob.WrapSample(""));
+        return BackupPlan.Due.of(subject, lane, store, () -> new BackupJob.MissKey(""));
     }
 
     private List<BackupPlan.Due> ask(String worker, BackupPlan.Due... due) {

@@ -9,6 +9,7 @@ import io.mirach.model.backup.BackupStore;
 import io.mirach.model.backup.HeldBackup;
 import io.mirach.model.backup.Region;
 import io.mirach.model.backup.WrappedChainKey;
+import io.mirach.model.backup.WrappedKey;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -120,8 +121,12 @@ public sealed interface BackupJob {
             Set<UUID> excluded)
             implements BackupJob {}
 
-    /** Answered with a {@link WrappedKey}. */
-    record WrapSample(String key) implements BackupJob {}
+    /**
+     * Answered with a {@link WrappedKey}.
+     *
+     * @param other another worker's answer, which this one must be able to unwrap
+     */
+    record WrapSample(String key, Optional<WrappedKey> other) implements BackupJob {}
 
     /** Answered with what the key's holder says. Fails if that still has the key. */
     record MissKey(String key) implements BackupJob {}

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
 import java.util.stream.Stream;
 
 /** Wrapping keys and erasures. */
@@ -52,13 +53,26 @@ public final class KeyAdmin {
         return change(key, new BackupChange.RotateKey(sample(desk.backups().key(key).name())));
     }
 
-    /** Every worker must be able to use the key. */
     private WrappedKey sample(String key) {
-        BackupJob question = new BackupJob.WrapSample(key);
-        return desk.workers().alive().stream()
-                .map(worker -> desk.ask(question, Optional.of(worker), WrappedKey.class))
-                .reduce((one, other) -> one)
-                .orElseGet(() -> desk.ask(question, WrappedKey.class));
+        return sampleOfAll(
+                desk.workers().alive(),
+                (worker, other) ->
+                        desk.ask(new BackupJob.WrapSample(key, other), worker, WrappedKey.class));
+    }
+
+    /**
+     * Each worker unwraps the sample of the one before it, in a ring. So all wrap by the same
+     * version, and a copy of the key that opens one sample opens the backups of all.
+     */
+    static WrappedKey sampleOfAll(
+            List<String> workers,
+            BiFunction<Optional<String>, Optional<WrappedKey>, WrappedKey> ask) {
+        WrappedKey sample =
+                ask.apply(workers.stream().reduce((one, next) -> next), Optional.empty());
+        for (String worker : workers) {
+            sample = ask.apply(Optional.of(worker), Optional.of(sample));
+        }
+        return sample;
     }
 
     private KeyView change(String key, BackupChange change) {

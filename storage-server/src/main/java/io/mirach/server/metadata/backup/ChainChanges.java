@@ -3,6 +3,7 @@ package io.mirach.server.metadata.backup;
 import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.admin.backup.work.JobStep;
 import io.mirach.model.backup.BackupId;
+import io.mirach.model.backup.BackupRule;
 import io.mirach.model.backup.BackupStore;
 import java.time.Instant;
 import java.util.List;
@@ -24,6 +25,21 @@ final class ChainChanges {
                                 : "another backup store is named " + known.name(),
                         "mirach backup-store ls");
             }
+        }
+        // Whether a store locks cannot be tried while it is full.
+        if (store.writable()
+                && !store.locks()
+                && edit.backups().schedules().values().stream()
+                        .filter(each -> each.store().equals(store.name()))
+                        .flatMap(each -> each.rules().stream())
+                        .anyMatch(BackupRule::lock)) {
+            throw Edit.conflict(
+                    "schedules lock their backups in "
+                            + store.name()
+                            + ", and "
+                            + store.address()
+                            + " does not enforce locks",
+                    "use an S3 bucket with object lock, or repeat 'mirach backup schedule' without --lock");
         }
         edit.set(edit.backups().with(store));
     }

@@ -93,6 +93,18 @@ public final class FollowerChanges {
             Edit edit, Volume volume, Backup backup, long atMs) {
         Holds.requireNoFollower(edit.backups(), volume);
         edit.requireUnused(volume.id());
+        // Until the other site has a backup in its new chain, the store offers its former one.
+        if (edit.backups().chainsOf(volume.id()).stream()
+                .flatMap(chain -> chain.terms().origin().stream())
+                .anyMatch(origin -> origin.chain().equals(backup.id().chain()))) {
+            throw Edit.conflict(
+                    "volume "
+                            + volume.name()
+                            + " has taken over from chain "
+                            + backup.id().chain()
+                            + ", and cannot go back to it",
+                    "wait for the other site's first backup after its promotion, or after 'mirach backup schedule --new-chain' there");
+        }
         Optional<HeldBackup> common =
                 edit.backups().chainsOf(volume.id()).stream()
                         .flatMap(
@@ -325,12 +337,15 @@ public final class FollowerChanges {
                                                         member.content().whole()),
                                                 Optional.empty()))
                         .toList();
-        edit.releasing(
-                follower.volumes(),
-                () ->
-                        edit.set(
-                                edit.backups()
-                                        .with(follower.with(members).claimed(Optional.empty()))));
+        boolean restored =
+                !follower.standby()
+                        && follower.phase() == Follower.Phase.FENCING
+                        && follower.problem().isEmpty();
+        Follower next =
+                (restored ? follower.in(Follower.Phase.FOLLOWING) : follower)
+                        .with(members)
+                        .claimed(Optional.empty());
+        edit.releasing(follower.volumes(), () -> edit.set(edit.backups().with(next)));
     }
 
     private static Follower following(Edit edit, long id, long attempt) {

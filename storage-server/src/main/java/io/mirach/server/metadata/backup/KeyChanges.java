@@ -32,6 +32,11 @@ final class KeyChanges {
             }
             return;
         }
+        if (isBeingErased(edit.backups(), order.project(), order.volume())) {
+            throw Edit.conflict(
+                    "the erasure of this project or volume is not finished",
+                    "repeat that command first; see 'mirach key ls'");
+        }
         if (!edit.image().hasProject(order.project())) {
             throw new MirachException(
                     ErrorCode.NO_SUCH_PROJECT, "there is no project '" + order.project() + "'");
@@ -60,6 +65,7 @@ final class KeyChanges {
                         .filter(key -> key.volume().isPresent() || !terms.ownKey())
                         .isPresent();
         if (!served
+                && !isBeingErased(edit.backups(), volume.project(), Optional.of(volume.id()))
                 && !edit.backups().keys().containsKey(terms.key())
                 && source.volume().labels().project().equals(volume.project())) {
             long id = edit.drawId();
@@ -170,6 +176,7 @@ final class KeyChanges {
                                 all.store(chain.store()).address(),
                                 chain.terms().key(),
                                 chain.kept().size()));
+                edit.tries(() -> renewIfMoved(edit, chain, order));
                 ScheduleChanges.end(edit, chain.id());
                 edit.change(chain.id(), Chain.Draft::remove);
             }
@@ -179,6 +186,7 @@ final class KeyChanges {
                 .filter(
                         each ->
                                 !each.standby()
+                                        && each.phase() == Follower.Phase.FOLLOWING
                                         && names.contains(
                                                 each.members()
                                                         .get(0)
@@ -201,6 +209,32 @@ final class KeyChanges {
                                         Optional.empty(),
                                         Map.of())));
         return id;
+    }
+
+    /** A volume that has left the project since its last backup keeps its schedule. */
+    private static void renewIfMoved(Edit edit, Chain chain, BackupChange.OrderErasure order) {
+        Optional<Schedule> schedule = edit.backups().scheduleOf(chain.id());
+        if (schedule.isPresent() && order.volume().isEmpty()) {
+            RunChanges.abandon(edit, schedule.get());
+            // Refused for those that have stayed: they have no key any more.
+            RunChanges.renewIfOutgrown(edit, chain, order.atMs(), chain.id());
+        }
+    }
+
+    /** Its repetition goes on with the keys that it began with, and would miss a later one. */
+    private static boolean isBeingErased(Backups all, String project, Optional<VolumeId> volume) {
+        return all.keys().values().stream()
+                .anyMatch(
+                        key ->
+                                key.erasure()
+                                        .map(all::erasure)
+                                        .filter(erasure -> erasure.confirmed().isEmpty())
+                                        .filter(
+                                                erasure ->
+                                                        erasure.volume().isPresent()
+                                                                ? key.volume().equals(volume)
+                                                                : key.project().equals(project))
+                                        .isPresent());
     }
 
     private static void requireOwnKeys(Backups all, VolumeId volume) {

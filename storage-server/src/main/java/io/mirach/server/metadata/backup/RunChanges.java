@@ -67,10 +67,11 @@ final class RunChanges {
                 new Schedule.Run(schedule.wish(), 0, "", false, List.copyOf(uploads)));
     }
 
-    private static void renewIfOutgrown(Edit edit, Chain chain, long atMs, UUID seed) {
+    static void renewIfOutgrown(Edit edit, Chain chain, long atMs, UUID seed) {
         Volume volume = edit.volume(chain.volume());
         ChainTerms terms = ScheduleChanges.terms(edit, volume, atMs);
         if (!terms.key().equals(chain.terms().key())
+                || !volume.project().equals(chain.project())
                 || Region.count(volume.sizeBytes(), chain.terms().regionBytes())
                         > Region.MAX_COUNT) {
             ScheduleChanges.replace(edit, chain, terms, seed);
