@@ -115,7 +115,8 @@ public final class Download {
     }
 
     /**
-     * Leaves holes where no piece has blocks. Does not sync.
+     * Leaves holes where no piece has blocks. Does not sync. If the file fails, that is the cause
+     * of an INVALID_ARGUMENT.
      *
      * @param emptyFile open for reading and writing; a failure may close it
      */

@@ -1,9 +1,6 @@
 package io.mirach.backup.format;
 
-import com.github.luben.zstd.Zstd;
-import com.github.luben.zstd.ZstdCompressCtx;
 import com.github.luben.zstd.ZstdException;
-import com.github.luben.zstd.util.Native;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
@@ -28,16 +25,6 @@ public final class Sealed {
     private static final int HEADER_BYTES = Long.BYTES + Integer.BYTES + SALT_BYTES;
     private static final int MAX_JSON_FRAMES = 64;
     private static final SecureRandom RANDOM = new SecureRandom();
-
-    static {
-        try {
-            // From the distribution's lib/native: /tmp may be full, or mounted noexec.
-            System.loadLibrary("zstd-jni-" + System.getProperty("os.arch"));
-            Native.assumeLoaded();
-        } catch (UnsatisfiedLinkError outsideTheDistribution) {
-            Native.load();
-        }
-    }
 
     private final String name;
     private final List<ByteBuffer> compressed;
@@ -81,22 +68,11 @@ public final class Sealed {
         RANDOM.nextBytes(salt);
         ByteBuffer out = ByteBuffer.wrap(into).putLong(MAGIC).putInt(VERSION).put(salt);
         FrameCipher cipher = new FrameCipher(key.derive(salt, name));
-        byte[] packed = new byte[FRAME_BYTES + FRAME_SLACK_BYTES];
-        try (ZstdCompressCtx zstd = new ZstdCompressCtx()) {
-            zstd.setLevel(1);
-            for (int i = 0; i < frames.size(); i++) {
-                ByteBuffer frame = frames.get(i);
-                int length =
-                        zstd.compressByteArray(
-                                packed,
-                                0,
-                                packed.length,
-                                frame.array(),
-                                frame.arrayOffset() + frame.position(),
-                                frame.remaining());
-                out.putInt(length + FrameCipher.TAG_BYTES);
-                cipher.seal(i, i == frames.size() - 1, ByteBuffer.wrap(packed, 0, length), out);
-            }
+        ByteBuffer packed = ByteBuffer.allocate(FRAME_BYTES + FRAME_SLACK_BYTES);
+        for (int i = 0; i < frames.size(); i++) {
+            out.putInt(
+                    FrameCompression.pack(frames.get(i), packed.clear()) + FrameCipher.TAG_BYTES);
+            cipher.seal(i, i == frames.size() - 1, packed.flip(), out);
         }
         return out.position();
     }
@@ -146,14 +122,8 @@ public final class Sealed {
     int unpack(int index, byte[] into, int start) {
         ByteBuffer frame = compressed.get(index);
         try {
-            return (int)
-                    Zstd.decompressByteArray(
-                            into,
-                            start,
-                            FRAME_BYTES,
-                            frame.array(),
-                            frame.arrayOffset(),
-                            frame.remaining());
+            return FrameCompression.unpack(
+                    frame.duplicate(), ByteBuffer.wrap(into, start, FRAME_BYTES));
         } catch (ZstdException e) {
             throw damaged(name, "has a frame that zstd refuses: " + e.getMessage());
         }

@@ -10,6 +10,8 @@ import io.mirach.cli.TransferProgress;
 import io.mirach.cli.WriteFailure;
 import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.Manifest;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
 import io.mirach.transfer.DraftFile;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -55,6 +57,11 @@ final class FileRestore {
                         return draft.finish(backup.volume().sizeBytes());
                     } catch (IOException e) {
                         throw WriteFailure.of(file, e);
+                    } catch (MirachException e) {
+                        throw e.code() == ErrorCode.INVALID_ARGUMENT
+                                        && e.getCause() instanceof IOException cause
+                                ? WriteFailure.of(file, cause)
+                                : e;
                     }
                 });
     }
