@@ -23,13 +23,18 @@ import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -187,15 +192,52 @@ final class BackupRestoreCommand extends ChangeCommand {
                         : AdminCall.post(BackupPaths.RESTORES, body(source().name())));
     }
 
-    /** Without those that were first backed up after the time asked for. */
-    private List<String> volumesOf(List<StoredChainView> chains) {
+    /**
+     * The newest backups of each name's chains, without those that were first backed up after the
+     * time asked for.
+     */
+    private Map<String, List<Backup>> volumesOf(List<StoredChainView> chains) {
         return chains.stream()
                 .flatMap(chain -> chain.newest().stream())
                 .filter(backup -> backup.terms().begunAtMs() <= atMs.orElse(Long.MAX_VALUE))
-                .map(backup -> backup.volume().name())
-                .distinct()
-                .sorted()
-                .toList();
+                .collect(
+                        Collectors.groupingBy(
+                                backup -> backup.volume().name(),
+                                TreeMap::new,
+                                Collectors.toList()));
+    }
+
+    /** A name costs a look at every chain of the store, so an only chain goes by its id. */
+    private BackupRestoreRequest body(List<Backup> chains, Map<UUID, Long> setsAtMs) {
+        Backup first = chains.get(0);
+        return new BackupRestoreRequest(
+                store(),
+                chains.size() == 1 ? first.id().chain().toString() : first.volume().name(),
+                atMs.or(
+                        () ->
+                                chains.stream()
+                                        .flatMap(
+                                                each ->
+                                                        Stream.ofNullable(
+                                                                setsAtMs.get(each.id().chain())))
+                                        .findFirst()),
+                number,
+                name,
+                project);
+    }
+
+    /**
+     * The source may still make backups. So the time of a set's first restore holds for its other
+     * members: those that still name it too.
+     */
+    private static void pinSet(
+            RestoreView restore, Map<UUID, Backup> newest, Map<UUID, Long> setsAtMs) {
+        UUID chain = restore.backup().chain();
+        Stream.ofNullable(newest.get(chain))
+                .flatMap(own -> own.others().stream())
+                .flatMap(other -> Stream.ofNullable(newest.get(other.chain())))
+                .filter(other -> other.others().stream().anyMatch(id -> id.chain().equals(chain)))
+                .forEach(other -> setsAtMs.putIfAbsent(other.id().chain(), restore.takenAtMs()));
     }
 
     @Override
@@ -205,7 +247,7 @@ final class BackupRestoreCommand extends ChangeCommand {
             return "restore from "
                     + store()
                     + ": "
-                    + String.join(", ", volumesOf(client.storedChains(store())));
+                    + String.join(", ", volumesOf(client.storedChains(store())).keySet());
         }
         Source meant = source();
         if (client.chains().stream().noneMatch(meant::means)) {
@@ -252,13 +294,28 @@ final class BackupRestoreCommand extends ChangeCommand {
         }
         Map<String, RestoreView> earlier = earlier(admin);
         List<RestoreView> ordered = new ArrayList<>();
-        for (String volume : volumesOf(chains)) {
-            try {
-                ordered.add(earlier.computeIfAbsent(volume, its -> client.restore(body(its))));
-            } catch (MirachException e) {
-                failures.put(volume, ofOneVolume(e));
-            }
-        }
+        Map<String, List<Backup>> volumes = volumesOf(chains);
+        Map<UUID, Backup> newest =
+                volumes.values().stream()
+                        .map(
+                                own ->
+                                        Collections.max(
+                                                own, Comparator.comparingLong(Backup::takenAtMs)))
+                        .collect(Collectors.toMap(each -> each.id().chain(), each -> each));
+        Map<UUID, Long> setsAtMs = new HashMap<>();
+        earlier.values().forEach(restore -> pinSet(restore, newest, setsAtMs));
+        volumes.forEach(
+                (volume, own) -> {
+                    try {
+                        RestoreView restore =
+                                earlier.computeIfAbsent(
+                                        volume, its -> client.restore(body(own, setsAtMs)));
+                        pinSet(restore, newest, setsAtMs);
+                        ordered.add(restore);
+                    } catch (MirachException e) {
+                        failures.put(volume, ofOneVolume(e));
+                    }
+                });
         for (RestoreView restore : ordered) {
             try {
                 finish(client, restore, out);

@@ -4,6 +4,7 @@ import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.backup.BackupClient;
 import io.mirach.admin.backup.BackupPaths;
+import io.mirach.admin.backup.ChainView;
 import io.mirach.admin.backup.DestroyedKeysRequest;
 import io.mirach.admin.backup.ErasureCertificateView;
 import io.mirach.admin.backup.ErasureRequest;
@@ -123,8 +124,10 @@ abstract class ShredCommand extends ChangeCommand {
                                                         concerns(
                                                                         chain.project(),
                                                                         Optional.of(chain.volume()))
-                                                                && chain.begunAtMs()
-                                                                        > erasure.orderedAtMs()))
+                                                                && chain.state()
+                                                                        != ChainView.State.REMOVING
+                                                                && !erasure.chains()
+                                                                        .contains(chain.id())))
                 .orElseThrow(
                         () ->
                                 new MirachException(
