@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -20,6 +21,16 @@ public final class RealClient {
         for (String tool : tools) {
             if (!onPath(tool)) {
                 missing("the client '" + tool + "' is not installed");
+            }
+        }
+    }
+
+    /** Of the system's Python. */
+    static void requirePythonModules(String modules) {
+        try (Command.Running python =
+                Command.of("env", "/usr/bin/python3", "-c", "import " + modules).start()) {
+            if (python.end(Duration.ofMinutes(1)).exitCode() != 0) {
+                missing("Python lacks one of " + modules);
             }
         }
     }
