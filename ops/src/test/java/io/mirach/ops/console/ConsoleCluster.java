@@ -66,6 +66,7 @@ final class ConsoleCluster implements AutoCloseable {
                         + (basePort + 9)
                         + "]",
                 "auto-attach: " + !closed,
+                closed ? "" : "backups: {keys: " + folder.resolve("keys") + "}",
                 "state-dir: " + folder.resolve("state-hv"));
         IntStream.rangeClosed(1, 3).forEach(this::awaitAnswer);
         if (closed) {
@@ -154,6 +155,17 @@ final class ConsoleCluster implements AutoCloseable {
                         new HostOrderRequest(
                                 host, List.of(), Attachment.Mode.READ_WRITE, List.of(), false),
                         Duration.ofSeconds(30));
+    }
+
+    /** Adds a checked key and the store "nas". Only an open cluster has a worker. */
+    Path prepareBackups() throws IOException {
+        String keys = " --keys " + folder.resolve("keys");
+        String key = mirach("key create" + keys).replaceFirst("(?s).*(file-[0-9a-f]{32}).*", "$1");
+        shell("cp -a " + folder.resolve("keys") + " " + folder.resolve("keys-copy"));
+        mirach("key check " + key + keys + "-copy");
+        Path store = Files.createDirectory(folder.resolve("nas"));
+        mirach("backup-store add nas " + store);
+        return store;
     }
 
     Path authority() {

@@ -7,6 +7,7 @@ import com.microsoft.playwright.options.ColorScheme;
 import io.mirach.ops.clients.Command;
 import io.mirach.ops.clients.RealClient;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
@@ -61,6 +62,47 @@ class OpenConsoleIT extends ConsoleCases {
                     .choose("the selected volumes", "Detach")
                     .press("Detach");
             assertThat(tab.page.getByRole(AriaRole.ALERT)).containsText("is alive and holds");
+        }
+    }
+
+    @Test
+    void aVolumeIsBackedUpRestoredAndFollowed() throws IOException {
+        Path store = cluster.prepareBackups();
+        cluster.mirach("volume create saved --size 8MiB");
+        try (Tab tab = open()) {
+            Person clicking = new Person(tab, cluster, Person.Way.CLICKS);
+            Person pasting = new Person(tab, cluster, Person.Way.COMMAND);
+            tab.visit("/unprotected?q=saved", "Without backups");
+            clicking.press("Schedule backups").send("Save");
+            tab.shows("Nothing matches");
+            clicking.follow("With backups")
+                    .choose("nas/saved", "Restore")
+                    .type("Name", "saved-look")
+                    .send("Restore");
+            tab.shows("Done");
+            tab.visit("/volumes/saved", "saved");
+            pasting.choose("nas/saved", "Edit backup schedule")
+                    .type("Rules", "every 2d keep 8d")
+                    .confirm("will be lost", "saved")
+                    .send("Save");
+            tab.shows("every 2d keep 8d");
+            pasting.choose("nas/saved", "Restore").type("Name", "saved-too").send("Restore");
+
+            Path away = Files.move(store, store.resolveSibling("unmounted"));
+            tab.visit("/backups", "With backups");
+            clicking.choose("nas/saved", "Back up now").send("Back up");
+            tab.shows("Failing");
+            tab.checkAccessibility();
+            cluster.awaitOutput("status", "BACKUP_FAILING: the backup of saved");
+            Files.move(away, store);
+            pasting.choose("nas/saved", "Back up now").send("Back up");
+            tab.lacks("Failing");
+
+            cluster.mirach("standby create nas/saved --prefix far-");
+            tab.visit("/standbys", "Standbys");
+            clicking.press("Promote").confirm("will be missing", "far-saved");
+            tab.page.keyboard().press("Enter");
+            tab.shows("far-saved holds the backup of");
         }
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mirach.admin.Routes;
 import io.mirach.server.InProcessCluster;
 import io.mirach.server.admin.openapi.DescribedApi;
+import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -15,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
@@ -22,12 +24,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Each example of {@code docs/http-api.md} works as it stands, and as the API's description says.
+ * Each example of the pages about the API works as it stands, and as the API's description says.
  */
 class HttpApiPageIT {
     private static final Path PAGE = Path.of("../docs/http-api.md");
+    private static final Path BACKUPS = Path.of("../docs/http-backups.md");
     private static final Pattern EXAMPLE =
-            Pattern.compile("(?m)^(GET|POST|DELETE) (/\\S*)(?: (\\{.*}))?(?: (\\d{3}))?$");
+            Pattern.compile(
+                    "(?m)^(GET|POST|DELETE) (/\\S*)(?: (\\{.*}))?(?: (\\d{3}))?(?: until (.+))?$");
     // Nothing listens there.
     private static final String NO_NODE = "127.0.0.1:1";
     private static final Duration SOON = Duration.ofSeconds(60);
@@ -66,6 +70,32 @@ class HttpApiPageIT {
             }
             assertThat(wrong).isEmpty();
             assertThat(count).isGreaterThan(50);
+            try (BackupExamples backups = new BackupExamples(cluster, folder)) {
+                follow(backups, cluster.httpAddresses().get(0), described);
+            }
+        }
+    }
+
+    private void follow(BackupExamples session, String node, DescribedApi described)
+            throws IOException {
+        List<MatchResult> examples = EXAMPLE.matcher(Files.readString(BACKUPS)).results().toList();
+        assertThat(examples).hasSizeGreaterThan(30);
+        for (MatchResult example : examples) {
+            String path = session.filled(example.group(2));
+            String body = session.filled(Objects.requireNonNullElse(example.group(3), ""));
+            String awaited = Objects.requireNonNullElse(example.group(5), "");
+            HttpResponse<String> answer =
+                    Awaitility.await(example.group())
+                            .atMost(SOON)
+                            .pollDelay(Duration.ZERO)
+                            .until(
+                                    () -> send(node, example.group(1), path, body),
+                                    seen -> seen.body().contains(awaited));
+            assertThat(answer.statusCode())
+                    .as("%s: %s", example.group(), answer.body())
+                    .isIn(200, 204);
+            assertThat(described.faultsOf(body, answer)).isEmpty();
+            session.heard(answer);
         }
     }
 
