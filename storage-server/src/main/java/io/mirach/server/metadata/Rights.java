@@ -61,9 +61,20 @@ public final class Rights {
             requireAllowed(caller, part, state.security().orElseThrow().trust(), image);
         }
         CommandParts.of(change, Grant.class).forEach(grant -> requireProjects(grant, image));
-        return caller.role().isTenant()
-                ? Confinement.apply(caller, change, state, image)
-                : change.apply(state, image);
+        if (!caller.role().isTenant()) {
+            return change.apply(state, image);
+        }
+        MetaTransition done = Confinement.apply(caller, change, state, image);
+        if (CommandParts.of(change, NodeCommand.class).isEmpty()) {
+            return done;
+        }
+        // A gateway's removal takes the codes for its name along, but those are an administrator's.
+        Security left =
+                done.next()
+                        .security()
+                        .orElseThrow()
+                        .withOpenCodesOf(state.security().orElseThrow());
+        return new MetaTransition(done.next().with(left), done.reply());
     }
 
     /** A gateway may have other projects by now. */

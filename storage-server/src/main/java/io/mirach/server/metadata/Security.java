@@ -145,6 +145,18 @@ public record Security(
         return keeping((digest, code) -> !code.usedBy().isEmpty());
     }
 
+    /** With the unused codes of an earlier state again. */
+    Security withOpenCodesOf(Security earlier) {
+        Map<String, Invitation> open =
+                kept(earlier.invitations, (digest, code) -> code.usedBy().isEmpty());
+        return new Security(
+                trust,
+                authority,
+                ClusterImage.shared(invitations).plusAll(open),
+                certificates,
+                revoked);
+    }
+
     public Security invite(String secretDigest, Invitation invitation) {
         if (invitations.containsKey(secretDigest)) {
             return this;

@@ -14,9 +14,12 @@ import io.mirach.model.trust.Caller;
 import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Sha256;
+import io.mirach.protocol.ErrorCode;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ReturningKeyTest {
     private final Tenancy cluster = new Tenancy();
@@ -60,5 +63,23 @@ class ReturningKeyTest {
         cluster.order(former, new NodeCommand.AddGateway(late));
 
         assertThat(cluster.image().gateways().get("hv")).isEqualTo(MetaFixtures.nvmeGateway("hv"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true,true", "true,false", "false,true", "false,false"})
+    void onlyAnAdministratorCancelsACodeByRemovingItsGateway(boolean byPlatform, boolean force) {
+        joined(red, "old key", "hv");
+        cluster.order(ROOT, invite("code", Grant.forOrdersOf("blue", "hv"))).orThrow();
+
+        cluster.order(
+                        byPlatform ? red : ROOT,
+                        force
+                                ? new NodeCommand.EvictGateway("hv", "")
+                                : new NodeCommand.RemoveGateway("hv"))
+                .orThrow();
+
+        Caller next = enrolled("new key", "hv");
+        assertThat(cluster.order(next, redeem("code", next)).code())
+                .isEqualTo(byPlatform ? ErrorCode.OK : ErrorCode.UNAUTHENTICATED);
     }
 }

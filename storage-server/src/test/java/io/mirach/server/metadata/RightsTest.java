@@ -256,10 +256,11 @@ class RightsTest {
         assertThat(refusal.toString()).doesNotContain("secret");
     }
 
-    @Test
-    void noKindOfCommandLetsATenantTouchAnotherProjectsVolume() {
+    @ParameterizedTest
+    @ValueSource(strings = {"PROJECT_ADMIN", "PLATFORM"})
+    void noKindOfCommandLetsATenantTouchAnotherProjectsVolume(Role role) {
         serving(ROOT);
-        Caller tenant = join("token", grant(Role.PROJECT_ADMIN, "ben", "blue"));
+        Caller tenant = join("token", grant(role, "ben", "blue"));
         RandomCommands commands = new RandomCommands(new Random(1), 0);
         for (JsonSubTypes.Type kind : RandomCommands.kinds()) {
             for (int round = 0; round < 20; round++) {

@@ -8,10 +8,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.CloneRequest;
 import io.mirach.admin.CreateSnapshotRequest;
 import io.mirach.admin.CreateVolumeRequest;
 import io.mirach.admin.ExportRequest;
 import io.mirach.admin.GatewayView;
+import io.mirach.admin.HostClient;
+import io.mirach.admin.HostOrderRequest;
+import io.mirach.admin.PlatformClient;
 import io.mirach.admin.access.AccessClient;
 import io.mirach.admin.access.CapacityView;
 import io.mirach.admin.access.EnrolRequest;
@@ -101,6 +105,7 @@ final class PlatformRights {
 
         assertThat(codeOf(() -> cluster.admin().export("foreign", at(Optional.of(name)))))
                 .isEqualTo(ErrorCode.CONFLICT);
+        checkForeign(name);
         driver.export("ordered", at(Optional.of(name)));
 
         assertThat(done(gateway.newestImage(MapScope.ofPage(""))).volumes().values())
@@ -125,6 +130,26 @@ final class PlatformRights {
                 .isEqualTo(ErrorCode.NO_SUCH_GATEWAY);
         assertThat(access.audit().flatMap(List::stream))
                 .anyMatch(record -> record.event().detail().contains("for gateway never-up"));
+    }
+
+    /** What drivers call finds nothing of another project. */
+    private void checkForeign(String gateway) {
+        cluster.admin().createSnapshot("foreign", new CreateSnapshotRequest("theirs"));
+        PlatformClient platform = new PlatformClient(driver);
+        HostClient hosts = new HostClient(driver);
+        assertThat(platform.volume(cluster.admin().volume("foreign").id())).isEmpty();
+        assertThat(platform.snapshotsNamed("theirs")).isEmpty();
+        var order =
+                new HostOrderRequest(
+                        "nqn.a", List.of(gateway), Attachment.Mode.SHARED, List.of(), true);
+        var clone = new CloneRequest("copy", Optional.of("theirs"), Optional.empty());
+        assertThat(
+                        List.of(
+                                codeOf(() -> hosts.order("foreign", order, Duration.ZERO)),
+                                codeOf(() -> hosts.withdraw("foreign", "nqn.a")),
+                                codeOf(() -> driver.cloneVolume("foreign", clone)),
+                                codeOf(() -> platform.deleteKeepingSnapshots("foreign", true))))
+                .containsOnly(ErrorCode.NO_SUCH_VOLUME);
     }
 
     void checkCapacity() {
