@@ -236,13 +236,12 @@ final class MapCommand extends DiskCommand {
         if (!kernel.subsystems(namespace).stream().allMatch(staying.orElse("")::equals)) {
             requireUnused(namespace, "the former disk of volume " + name);
         }
-        HostClient orders = new HostClient(client);
-        Optional<String> made = Optional.empty();
+        Optional<HostOrderView> made = Optional.empty();
         Mapped mapped;
         leaves("repeat the command, or run 'mirach unmap " + name + "'");
         try {
-            HostOrderView order = orders.order(name, request, limit());
-            made = Optional.of(order.subsystem());
+            HostOrderView order = new HostClient(client).order(name, request, limit());
+            made = Optional.of(order);
             mapped = connect(host, order, paths, cluster);
         } catch (MirachException failure) {
             boolean refused =
@@ -251,7 +250,7 @@ final class MapCommand extends DiskCommand {
             if (refused || staying.isPresent() || (made.isEmpty() && before.isPresent())) {
                 throw failure;
             }
-            throw undone(failure, orders, host, made);
+            throw undone(failure, client, host, made);
         }
         kept.startUnit(mapped.persistent());
         print(mapped, out);
@@ -284,10 +283,14 @@ final class MapCommand extends DiskCommand {
     }
 
     private MirachException undone(
-            MirachException failure, HostClient orders, HostIdentity host, Optional<String> made) {
+            MirachException failure,
+            AdminClient client,
+            HostIdentity host,
+            Optional<HostOrderView> made) {
         try {
-            made.ifPresent(kernel::disconnect);
-            orders.withdraw(name, host.nqn());
+            made.map(HostOrderView::subsystem).ifPresent(kernel::disconnect);
+            made.or(() -> orderOf(client.volume(name), host.nqn()))
+                    .ifPresent(new HostClient(client)::withdraw);
         } catch (MirachException also) {
             return failure.withRemedy(
                     "the order may stand: repeat the command, or run 'mirach unmap " + name + "'");

@@ -43,7 +43,8 @@ class MapCommandsTest extends CliOnFakeServer {
     private static final String HOST = "nqn.2026-01.test:host";
     private static final String VOLUME = "GET /v1/volumes/db";
     private static final String ORDER = "POST /v1/volumes/db/hosts?wait=60s";
-    private static final String WITHDRAW = "DELETE /v1/volumes/db/hosts/" + HOST;
+    private static final String WITHDRAW =
+            "DELETE /v1/volumes/db/hosts/" + HOST + "?subsystem=nqn.a";
     private static final GatewayView NEAR =
             gateway(
                     "near",
@@ -275,7 +276,10 @@ class MapCommandsTest extends CliOnFakeServer {
         assertThat(machine.all("subsysnqn")).isEmpty();
         assertThat(machine.file(KEPT)).doesNotExist();
 
-        cluster(NEAR).on(VOLUME, volume()).refuse(ORDER, "TIMEOUT", "no gateway", "it stands");
+        cluster(NEAR)
+                .on(VOLUME, volume())
+                .on(VOLUME, volume(order("nqn.a", false)))
+                .refuse(ORDER, "TIMEOUT", "no gateway", "it stands");
         assertFails(run("map", "db"), 3, "nothing is mapped");
         assertThat(server.calls()).endsWith(WITHDRAW);
     }

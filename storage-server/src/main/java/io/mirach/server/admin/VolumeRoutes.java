@@ -248,15 +248,19 @@ final class VolumeRoutes {
         routes.delete(Routes.VOLUME_HOST, Permission.CHANGE_VOLUMES)
                 .named("withdrawHost", "Withdraw a host's order, and fence it")
                 .details("It needs no live gateway, and also succeeds if the host has no order.")
+                .takes(Parameter.SUBSYSTEM)
                 .repeatable()
                 .does(
                         (admin, request) -> {
                             Exchange.endWithCaller();
+                            var subsystem = Query.of(request).text(Parameter.SUBSYSTEM);
                             admin.hostAdmin()
                                     .withdraw(
                                             NamedVolume.of(request),
                                             request.pathParam("host"),
-                                            IdempotencyKey.of(request, List.of()));
+                                            subsystem,
+                                            IdempotencyKey.of(
+                                                    request, subsystem.stream().toList()));
                         });
     }
 

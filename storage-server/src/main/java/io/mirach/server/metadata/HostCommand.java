@@ -44,8 +44,17 @@ public sealed interface HostCommand extends MetaCommand {
         }
     }
 
-    /** Ends a host's order and its attachment; no change if it has none. */
-    record Withdraw(VolumeId volume, String host) implements HostCommand {
+    /**
+     * Ends a host's order and its attachment; no change if it has none.
+     *
+     * @param subsystem its NQN; if given, an order with another is refused with CONFLICT
+     */
+    record Withdraw(VolumeId volume, String host, Optional<String> subsystem)
+            implements HostCommand {
+        public Withdraw(VolumeId volume, String host) {
+            this(volume, host, Optional.empty());
+        }
+
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return HostChanges.withdraw(state, image, this);

@@ -78,6 +78,19 @@ class HostChangesTest {
     }
 
     @Test
+    void aWithdrawalThatNamesItsOrderSparesTheNext() {
+        MetaCommand ofNone = new HostCommand.Withdraw(VM, ONE, Optional.of(""));
+        succeed(ofNone, order(ONE, READ_WRITE, "a"));
+        MetaCommand ofFirst =
+                new HostCommand.Withdraw(VM, ONE, Optional.of(orderOf(ONE).subsystemNqn()));
+        succeed(ofFirst, ofFirst, order(ONE, READ_WRITE, "a"));
+        VolumeAccess next = access();
+
+        assertThat(List.of(outcome(ofFirst), outcome(ofNone))).containsOnly(ErrorCode.CONFLICT);
+        assertThat(access()).isEqualTo(next);
+    }
+
+    @Test
     void twoHostsAtOneGatewayHaveTwoEpochsAndEitherIsFencedAlone() {
         succeed(order(ONE, SHARED, "a"), order(TWO, SHARED, "a"));
         succeed(takeOver(ONE, "a"), takeOver(TWO, "a"));

@@ -120,7 +120,11 @@ public record HostAdmin(
     }
 
     /** Returns once no placement group admits the host; a repetition no sooner. */
-    public void withdraw(NamedVolume named, String host, Optional<IdempotencyKey> key) {
+    public void withdraw(
+            NamedVolume named,
+            String host,
+            Optional<String> subsystem,
+            Optional<IdempotencyKey> key) {
         try {
             HostOrder.checkHost(host);
         } catch (IllegalArgumentException e) {
@@ -131,7 +135,10 @@ public record HostAdmin(
         // A key is noted also if there is no order: a late repetition must spare the host's next.
         if (key.isPresent() || image.accessTo(volume).orderOf(host).isPresent()) {
             creations.changeOnce(
-                    key, () -> new AboutVolume(volume, new HostCommand.Withdraw(volume, host)));
+                    key,
+                    () ->
+                            new AboutVolume(
+                                    volume, new HostCommand.Withdraw(volume, host, subsystem)));
         }
         ClusterImage fenced =
                 leader.settled(

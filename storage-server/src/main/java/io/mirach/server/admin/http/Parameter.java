@@ -52,6 +52,8 @@ public enum Parameter {
     SKIP(Type.NUMBER, 0),
     /** By name, which is the default; or the highest first by size, use, load (IOPS) or created. */
     SORT(Type.TEXT, 0),
+    /** The subsystem of the order that is meant; empty for none. Another order stays: CONFLICT. */
+    SUBSYSTEM(Type.TEXT, 0),
     /** Only volumes with this tag: KEY or KEY=VALUE. It may be given several times. */
     TAG(Type.TEXTS, 0),
     /** A newer snapshot to compare with; else the volume as it is now. */
