@@ -2,11 +2,12 @@
 
 # Calls the plug-in as Proxmox VE does, against a real cluster: MIRACH_ENDPOINT, and for a closed one
 # MIRACH_TOKEN_FILE and MIRACH_CA. With MIRACH_MAP=1 it also maps disks, which takes root, udev, the kernel's nvme-tcp,
-# `mirach` in /usr/bin, and a gateway that serves this host.
+# `mirach` in /usr/bin, a gateway that serves this host, and one that is down.
 
 use v5.36;
 
-use Test::More;
+use JSON::PP qw(decode_json encode_json);
+use Test::More import => ['!subtest'];
 
 my $here;
 BEGIN { ($here) = __FILE__ =~ m{\A(.*)/} }
@@ -26,6 +27,9 @@ my $scfg = {
     'mirach-ca-file' => setting('MIRACH_CA'),
 };
 
+# Arguments choose among them by name.
+sub subtest ($name, $tests) { return (!@ARGV || grep { $_ eq $name } @ARGV) && Test::More::subtest($name, $tests) }
+
 sub disks (@which) { return [sort map { $_->{volid} } $plugin->list_images($store, $scfg, @which)->@*] }
 
 sub refusal ($call) { return eval { $call->(); 1 } ? 'no refusal' : $@ }
@@ -35,6 +39,29 @@ sub contents ($name, $bytes = undef) {
     defined $bytes ? syswrite($disk, $bytes) : sysread($disk, $bytes, 5);
     close $disk or die "cannot close $name: $!";
     return $bytes;
+}
+
+# Kills the caller while its first change waits in a node. Returns what lets that go on, and gives its status.
+sub given_up ($call) {
+    my ($send, @waiting) = \&HTTP::Tiny::request;
+    no warnings 'redefine';
+    local *HTTP::Tiny::request = sub (@request) {
+        return $send->(@request) if $request[1] eq 'GET';
+        @waiting = @request;
+        die "killed\n";
+    };
+    refusal($call) eq "killed\n" or die "nothing was changed: $@";
+    return sub { $send->(@waiting)->{status} };
+}
+
+# Asks a closed cluster, as another node of Proxmox VE would.
+sub api ($method, $path, $body = undef) {
+    open my $file, '<', $scfg->{'mirach-token-file'} or die "no token: $!";
+    my %headers = (Authorization => 'Bearer ' . <$file> =~ s/\s+//r, 'Content-Type' => 'application/json');
+    my ($node) = split /,/, $scfg->{'mirach-endpoints'};
+    my $answer = HTTP::Tiny->new(verify_SSL => 1, SSL_options => { SSL_ca_file => $scfg->{'mirach-ca-file'} })
+        ->request($method, "https://$node/v1/$path", { headers => \%headers, $body ? (content => encode_json($body)) : () });
+    return $answer->{success} ? decode_json($answer->{content}) : die $answer->{content};
 }
 
 subtest 'the storage' => sub {
@@ -76,11 +103,44 @@ subtest 'snapshots and templates' => sub {
     is_deeply disks(), [], 'a template goes before its clones';
 };
 
+subtest 'a late request spares the next disk of its name' => sub {
+    my $name = 'vm-104-disk-0';
+    my sub make () {
+        $plugin->alloc_image($store, $scfg, 104, 'raw', $name, 1024);
+        $plugin->volume_snapshot($scfg, $store, $name, 'one');
+    }
+    make();
+    my @calls = (
+        [volume_snapshot_rollback => 'one'], [volume_snapshot_delete => 'one'], [volume_snapshot => 'two'],
+        [volume_resize => 8 << 20], [clone_image => 105], [rename_volume => 106],
+    );
+    my %late;
+    for my $call (@calls) {
+        my ($method, $argument) = @$call;
+        $late{$method} = given_up(sub { $plugin->$method($scfg, $store, $name, $argument) });
+    }
+    $plugin->free_image($store, $scfg, $name);
+    make();
+    is $late{$_}->(), 412, $_ for map { $_->[0] } @calls;
+    $plugin->free_image($store, $scfg, $name);
+};
+
 subtest 'a disk in use' => sub {
     plan skip_all => 'MIRACH_MAP is not set' if !$ENV{MIRACH_MAP};
     my $name = $plugin->alloc_image($store, $scfg, 103, 'raw', undef, 8192);
     my $path = $plugin->path($scfg, $name, $store);
+    my %gateway = map { $_->{state} => $_->{name} } api(GET => 'gateways')->@*;
+    my sub order ($host, $state) {
+        api(POST => "volumes/$store.$name/hosts", { host => $host, mode => 'SHARED', gateways => [$gateway{$state}] });
+    }
+    order('nqn.dead', 'DOWN');
+    order('nqn.rebooted', 'UP');
+    my $late = given_up(sub { $plugin->activate_volume($store, $scfg, $name) });
     $plugin->activate_volume($store, $scfg, $name);
+    my @others = grep { !/:uuid:/ } map { $_->{host} } api(GET => "volumes/$store.$name")->{hosts}->@*;
+    is_deeply \@others, ['nqn.rebooted'], 'is taken only from hosts whose gateway is down';
+    order('nqn.dead', 'DOWN');
+    is $late->(), 409, 'a late withdrawal spares the next order';
     contents($name, 'first');
     $plugin->volume_snapshot($scfg, $store, $name, 'one');
     contents($name, 'later');
@@ -88,7 +148,7 @@ subtest 'a disk in use' => sub {
     is `blockdev --getsize64 $path`, (16 << 20) . "\n", 'has grown when the resize returns';
     $plugin->volume_snapshot_rollback($scfg, $store, $name, 'one');
     $plugin->activate_volume($store, $scfg, $name);
-    is contents($name), 'first', 'is rolled back';
+    is contents($name), 'first', 'is rolled back, in spite of the order of a rebooted node';
     $plugin->free_image($store, $scfg, $name);
     ok !-l $path, 'is unmapped when it is deleted';
 };

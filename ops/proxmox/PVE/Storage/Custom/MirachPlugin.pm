@@ -132,6 +132,13 @@ my sub call ($scfg, $method, $path, $body = undef, %how) {
     }
 }
 
+# Changes the volume or snapshot that has this path now. Proxmox soon gives a name to another, which a request that was
+# given up and comes late must spare.
+my sub change ($scfg, $method, $path, $rest, $body = undef, %how) {
+    my $found = call($scfg, GET => $path, undef, %how) or return;
+    return call($scfg, $method, "$path$rest", $body, %how, id => $found->{id});
+}
+
 my sub mirach ($scfg, @words) {
     my ($ca, $token_file) = $scfg->@{qw(mirach-ca-file mirach-token-file)};
     local @ENV{qw(MIRACH_TOKEN MIRACH_CA)} = $token_file ? (first_line($token_file), $ca) : ('', '');
@@ -142,13 +149,15 @@ my sub mirach ($scfg, @words) {
 }
 
 # Proxmox has fenced a node before it starts its guests elsewhere, but a disk that still has an order cannot be deleted.
-my sub fence_dead_hosts ($scfg, $path) {
+# With `idle` also hosts that are known not to be connected: a node's orders outlive its reboot.
+my sub fence_dead_hosts ($scfg, $path, %also) {
     my $volume = call($scfg, GET => $path, undef, unless => ['NO_SUCH_VOLUME']) or return;
     return if !$volume->{hosts}->@*;
     my %down = map { $_->{name} => $_->{state} eq 'DOWN' } call($scfg, GET => 'gateways')->@*;
     for my $order (grep { $_->{host} ne own_host() } $volume->{hosts}->@*) {
-        my ($host) = $order->{host} =~ /\A([\w.:@~-]+)\z/;
-        call($scfg, DELETE => "$path/hosts/$host") if all { $down{ $_->{gateway} } } $order->{paths}->@*;
+        next if !all { $down{ $_->{gateway} } || $also{idle} && $_->{state} && !$_->{connected} } $order->{paths}->@*;
+        my ($host, $subsystem) = map { /\A([\w.:@~-]+)\z/ } $order->@{qw(host subsystem)};
+        call($scfg, DELETE => "$path/hosts/$host?subsystem=$subsystem");
     }
     return;
 }
@@ -203,28 +212,26 @@ sub clone_image ($class, $scfg, $storeid, $volname, $vmid, $snap = undef) {
     my $name = $class->find_free_diskname($storeid, $scfg, $vmid);
     my %clone = (name => volume_name($storeid, $name), flattenDeep => JSON::PP::true);
     $clone{snapshot} = snapshot_name($snap) if $snap;
-    call($scfg, POST => volume_path($storeid, $volname) . '/clones', \%clone);
+    change($scfg, POST => volume_path($storeid, $volname), '/clones', \%clone);
     return $name;
 }
 
 # Nobody may have a volume that is deleted, renamed or rolled back. Returns its path.
 my sub unused ($class, $storeid, $scfg, $volname) {
     $class->deactivate_volume($storeid, $scfg, $volname);
-    fence_dead_hosts($scfg, volume_path($storeid, $volname));
+    fence_dead_hosts($scfg, volume_path($storeid, $volname), idle => 1);
     return volume_path($storeid, $volname);
 }
 
 sub free_image ($class, $storeid, $scfg, $volname, @) {
     my $path = unused($class, $storeid, $scfg, $volname);
-    my $volume = call($scfg, GET => $path, undef, unless => ['NO_SUCH_VOLUME']) or return;
-    # Proxmox soon gives the name to another disk, which a request that comes late must spare.
-    call($scfg, DELETE => "$path?with-snapshots=true&deferred=true", undef, id => $volume->{id});
+    change($scfg, DELETE => $path, '?with-snapshots=true&deferred=true', undef, unless => ['NO_SUCH_VOLUME']);
     return;
 }
 
 sub rename_volume ($class, $scfg, $storeid, $volname, $vmid, $name = undef) {
     $name ||= $class->find_free_diskname($storeid, $scfg, $vmid);
-    call($scfg, POST => unused($class, $storeid, $scfg, $volname) . '/rename', { name => volume_name($storeid, $name) });
+    change($scfg, POST => unused($class, $storeid, $scfg, $volname), '/rename', { name => volume_name($storeid, $name) });
     return "$storeid:$name";
 }
 
@@ -248,7 +255,7 @@ my sub device_bytes ($path) {
 
 sub volume_resize ($class, $scfg, $storeid, $volname, $bytes, $running = undef, $snapname = undef) {
     die "a snapshot keeps its size\n" if $snapname;
-    call($scfg, POST => volume_path($storeid, $volname) . '/size', { sizeBytes => whole_mib($bytes) });
+    change($scfg, POST => volume_path($storeid, $volname), '/size', { sizeBytes => whole_mib($bytes) });
     # QEMU and resize2fs are told next, and need the kernel to know.
     my $path = $class->path($scfg, $volname, $storeid);
     my $end = time + $PATIENCE_SECONDS;
@@ -286,20 +293,20 @@ sub deactivate_volume ($class, $storeid, $scfg, $volname, $snapname = undef, @) 
 # ---- snapshots ----
 
 sub volume_snapshot ($class, $scfg, $storeid, $volname, $snap) {
-    my $path = volume_path($storeid, $volname) . '/snapshots';
-    call($scfg, POST => $path, { name => snapshot_name($snap) })->{state} eq 'READY'
+    my $path = volume_path($storeid, $volname);
+    change($scfg, POST => $path, '/snapshots', { name => snapshot_name($snap) })->{state} eq 'READY'
         or die "the snapshot of $volname is not ready in time\n";
     return;
 }
 
 sub volume_snapshot_rollback ($class, $scfg, $storeid, $volname, $snap) {
-    call($scfg, POST => unused($class, $storeid, $scfg, $volname) . '/snapshots/' . snapshot_name($snap) . '/rollback', {});
+    change($scfg, POST => unused($class, $storeid, $scfg, $volname) . '/snapshots/' . snapshot_name($snap), '/rollback', {});
     return;
 }
 
 sub volume_snapshot_delete ($class, $scfg, $storeid, $volname, $snap, @) {
     my $path = volume_path($storeid, $volname) . '/snapshots/' . snapshot_name($snap);
-    call($scfg, DELETE => "$path?deferred=true", undef, unless => ['NO_SUCH_SNAPSHOT']);
+    change($scfg, DELETE => $path, '?deferred=true', undef, unless => ['NO_SUCH_SNAPSHOT']);
     return;
 }
 
