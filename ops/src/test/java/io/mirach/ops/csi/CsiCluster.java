@@ -65,7 +65,7 @@ final class CsiCluster implements AutoCloseable {
         Files.writeString(folder.resolve("token"), token("csi", "k8s"));
     }
 
-    private Path socket(int node) {
+    Path socket(int node) {
         return folder.resolve("state-" + node + "/admin.sock");
     }
 

@@ -360,6 +360,24 @@ class CsiIT {
     }
 
     @Test
+    void aLateRequestSparesTheNextOrderAndTheNextVolumeOfItsName() throws Exception {
+        String volume = volume("late");
+        csi.publish(volume, a, EXT4);
+        try (LateRequests late = new LateRequests(cluster)) {
+            late.csi.call(withdrawal(volume, a));
+            late.csi.call(withdrawal(volume, a));
+            csi.publish(volume, a, EXT4);
+            assertThat(late.deliverDeletions()).containsExactly(409, 409);
+            assertThat(hosts(volume)).hasSize(1);
+
+            csi.call(withdrawal(volume, a));
+            late.csi.call(deletion(volume));
+            assertThat(volume("late")).isEqualTo(volume);
+            assertThat(late.deliverDeletions()).containsExactly(412);
+        }
+    }
+
+    @Test
     void callsAtOnceMakeOneVolume() {
         List<CompletableFuture<Status.Code>> calls =
                 Stream.generate(

@@ -58,7 +58,8 @@ public final class Cluster {
         if (client == null) {
             client = connect.get();
         }
-        return client;
+        // Changes then name ids: one that was given up and comes late spares a name's next owner.
+        return client.forOneTask();
     }
 
     private synchronized void forget() {

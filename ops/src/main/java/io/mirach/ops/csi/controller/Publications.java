@@ -124,19 +124,17 @@ record Publications(Cluster cluster, Turns turns, Patience patience) {
         if (VolumeName.isValid(volume)) {
             try (Turns.Turn turn = turns.take(volume)) {
                 cluster.remove(
-                        client ->
-                                hosts(client, volume, node)
-                                        .forEach(
-                                                host ->
-                                                        new HostClient(client)
-                                                                .withdraw(volume, host)));
+                        client -> {
+                            VolumeView seen = client.volume(volume);
+                            hosts(seen, node)
+                                    .forEach(host -> new HostClient(client).withdraw(seen, host));
+                        });
             }
         }
     }
 
     /** Also a host whose order is gone: its fence may not stand yet. */
-    private static Stream<String> hosts(AdminClient client, String volume, String node) {
-        VolumeView view = client.volume(volume);
+    private static Stream<String> hosts(VolumeView view, String node) {
         if (!node.isEmpty()) {
             return NodeId.parse(node).stream().flatMap(id -> hostsOf(id, view)).distinct();
         }

@@ -79,7 +79,12 @@ record Snapshots(Cluster cluster, Turns turns, Patience patience) {
                 SnapshotName.parse(Fields.required("snapshot_id", request.getSnapshotId()));
         if (name.isPresent()) {
             try (Turns.Turn turn = turn(name.get())) {
-                cluster.remove(client -> client.deleteSnapshotDeferred(name.get()));
+                cluster.remove(
+                        client -> {
+                            // For its id.
+                            client.snapshot(name.get());
+                            client.deleteSnapshotDeferred(name.get());
+                        });
             }
         }
     }

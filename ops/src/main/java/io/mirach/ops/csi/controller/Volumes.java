@@ -173,7 +173,11 @@ record Volumes(Cluster cluster, Turns turns, Patience patience) {
         if (VolumeName.isValid(name)) {
             try (Turns.Turn turn = turns.take(name)) {
                 cluster.remove(
-                        client -> new PlatformClient(client).deleteKeepingSnapshots(name, true));
+                        client -> {
+                            // For its id.
+                            client.volume(name);
+                            new PlatformClient(client).deleteKeepingSnapshots(name, true);
+                        });
             }
         }
     }

@@ -1,0 +1,92 @@
+package io.mirach.ops.csi;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.mirach.admin.AdminClient;
+import io.mirach.cli.CliClock;
+import io.mirach.ops.csi.controller.Cluster;
+import io.mirach.ops.csi.controller.ControllerService;
+import io.mirach.ops.csi.rpc.SocketServer;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.Channels;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.Collectors;
+
+/**
+ * A controller whose requests reach the cluster once more, as if a first attempt had waited in a
+ * stalled node. Only for requests without a body.
+ */
+final class LateRequests implements AutoCloseable {
+    final CsiCaller csi;
+    private final Path node;
+    private final ServerSocketChannel relay = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
+    private final SocketServer controller;
+    private final Queue<String> sent = new ConcurrentLinkedQueue<>();
+
+    LateRequests(CsiCluster cluster) throws IOException {
+        node = cluster.socket(0);
+        Path api = cluster.folder.resolve("relay.sock");
+        Path socket = cluster.folder.resolve("late.sock");
+        relay.bind(UnixDomainSocketAddress.of(api));
+        new Thread(this::passOn).start();
+        controller =
+                new SocketServer(
+                        socket,
+                        ControllerService.of(
+                                new Cluster(() -> AdminClient.ofSocket(api)), CliClock.system()));
+        csi = new CsiCaller(socket);
+    }
+
+    private void passOn() {
+        while (relay.isOpen()) {
+            try (SocketChannel caller = relay.accept()) {
+                String request =
+                        new BufferedReader(Channels.newReader(caller, ISO_8859_1))
+                                .lines()
+                                .takeWhile(line -> !line.isEmpty())
+                                .collect(Collectors.joining("\r\n", "", "\r\n\r\n"));
+                sent.add(request);
+                caller.write(ISO_8859_1.encode(ask(request)));
+            } catch (IOException e) {
+                if (relay.isOpen()) {
+                    throw new UncheckedIOException(e);
+                }
+            }
+        }
+    }
+
+    private String ask(String request) throws IOException {
+        try (SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(node))) {
+            channel.write(ISO_8859_1.encode(request));
+            return new String(Channels.newInputStream(channel).readAllBytes(), ISO_8859_1);
+        }
+    }
+
+    /** Those since the last call; returns their statuses. */
+    List<Integer> deliverDeletions() throws IOException {
+        List<Integer> statuses = new ArrayList<>();
+        for (String request = sent.poll(); request != null; request = sent.poll()) {
+            if (request.startsWith("DELETE")) {
+                statuses.add(Integer.parseInt(ask(request).split(" ", 3)[1]));
+            }
+        }
+        return statuses;
+    }
+
+    @Override
+    public void close() throws IOException {
+        csi.close();
+        controller.close();
+        relay.close();
+    }
+}
