@@ -142,7 +142,9 @@ class HostOrders:
 
     def _withdraw(self, volume: objects.Volume, nqn: str) -> None:
         with tolerating("NO_SUCH_VOLUME"):
-            self._api.call("DELETE", route("volumes", volume.name, "hosts", nqn))
+            # Named, so that a request which was given up spares the host's next order. Without one it awaits the fence.
+            meant = next((order["subsystem"] for order in self._orders(volume) if order["host"] == nqn), "")
+            self._api.call("DELETE", route("volumes", volume.name, "hosts", nqn) + f"?subsystem={meant}")
         self._doubtful.pop((volume.id, nqn), None)
 
     def _orders(self, volume: objects.Volume) -> list[Json]:

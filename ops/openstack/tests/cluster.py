@@ -42,9 +42,8 @@ def free_ports(count):
 
 
 class Cluster:
-    def __init__(self, folder, address="127.0.0.1"):
+    def __init__(self, folder):
         self.folder = folder
-        self.address = address
         self.endpoints = []
         self.ca_file = folder / "ca.pem"
         self.token_file = folder / "token"
@@ -55,7 +54,7 @@ class Cluster:
     def found(self):
         ports = iter(free_ports(3 * len(NODES) + 2 * len(GATEWAYS)))
         for node in NODES:
-            addresses = {f"{kind}-address": f"{self.address}:{next(ports)}" for kind in ("http", "native", "raft")}
+            addresses = {f"{kind}-address": f"127.0.0.1:{next(ports)}" for kind in ("http", "native", "raft")}
             self.endpoints.append(addresses["http-address"])
             self._configure(node, {"data-dirs": [f"{self.folder}/{node}-disk"], **addresses})
             self.start(node)
@@ -69,7 +68,7 @@ class Cluster:
         self.token_file.write_text(self.new_token("cinder") + "\n")
         self.ca_file.write_text(self.mirach("ca", "show", "--pem"))
         for name in GATEWAYS:
-            listen = [f"nvme://127.0.0.1:{next(ports)}", f"nvme+plain://{self.address}:{next(ports)}"]
+            listen = [f"nvme://127.0.0.1:{next(ports)}", f"nvme+plain://127.0.0.1:{next(ports)}"]
             self._configure(name, {"endpoints": self.endpoints, "ca": str(self.ca_file), "listen": listen})
             key = self.mirach("gateway", "key", "--config", self.folder / f"{name}.yaml").strip()
             self.enrol(name, key)

@@ -8,14 +8,9 @@ from cluster import Cluster
 
 
 @pytest.fixture(scope="session")
-def address():
-    return "127.0.0.1"
-
-
-@pytest.fixture(scope="session")
-def cluster(tmp_path_factory, address):
+def cluster(tmp_path_factory):
     folder = tmp_path_factory.mktemp("cluster")
-    with contextlib.closing(Cluster(folder, address)) as started:
+    with contextlib.closing(Cluster(folder)) as started:
         started.found()
         yield started
     # The logs stay.

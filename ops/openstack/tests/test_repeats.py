@@ -109,23 +109,41 @@ def test_a_late_creation_brings_nothing_back(cloud, driver, shown, monkeypatch, 
     assert shown(volume) is None
 
 
-def test_a_deletion_that_was_given_up_spares_a_successor(cloud, driver, shown, monkeypatch):
-    volume, waiting = cloud.volume(), []
+def given_up(call, *arguments):
+    """Kill Cinder while the call's DELETE waits in a node, and repeat the call. Return the request that waits."""
 
     def attempt(*request):
         if request[2] == "DELETE":
-            waiting.append(request)
-            raise Killed
+            raise Killed(*request)
         return send(*request)
 
-    with monkeypatch.context() as patch, pytest.raises(Killed):  # noqa: PT012
+    with pytest.MonkeyPatch.context() as patch:
         patch.setattr(api.Api, "_attempt", attempt)
-        driver.delete_volume(volume)
-    driver.delete_volume(volume)
+        with pytest.raises(Killed) as killed:
+            call(*arguments)
+    call(*arguments)
+    return killed.value.args
+
+
+def test_a_deletion_that_was_given_up_spares_a_successor(cloud, driver, shown):
+    volume = cloud.volume()
+    waiting = given_up(driver.delete_volume, volume)
     driver.create_volume(volume)
     with pytest.raises(api.MirachError, match="PRECONDITION_FAILED"):
-        send(*waiting[0])
+        send(*waiting)
     assert shown(volume)
+
+
+@pytest.mark.parametrize("had_order", [True, False])
+def test_a_withdrawal_that_was_given_up_spares_the_next_order(cloud, driver, had_order):
+    volume = cloud.volume()
+    if had_order:
+        driver.initialize_connection(volume, ONE)
+    waiting = given_up(driver.terminate_connection, volume, ONE)
+    with cloud.disk(volume) as disk:
+        with pytest.raises(api.MirachError, match="CONFLICT"):
+            send(*waiting)
+        disk.write(0, "still served")
 
 
 def test_a_half_made_clone_that_is_given_up_is_made_again(cloud, driver, cluster, monkeypatch):
