@@ -107,9 +107,12 @@ class ProtectedBackupsIT {
                                     worker.equals("two") ? "listen: [unix://~/nbd.sock]" : ""));
         }
         backups = new BackupClient(site.client());
+        eventually(() -> assertThat(backups.summary().workers()).hasSize(2));
+        // The worker that does not listen never announces itself.
+        eventually(() -> assertThat(site.client().gateways()).hasSize(1));
         importVolume("db", DB_BYTES);
         importVolume("files", 1 << 20);
-        eventually(() -> assertThat(backups.summary().workers()).hasSize(2));
+
         site.mirach("backup-store add paris s3+http://127.0.0.1:" + proxy.port() + "/" + BUCKET);
     }
 
