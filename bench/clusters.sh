@@ -76,6 +76,30 @@ ${2:-}
 END
 }
 
+gateway_is_up() {
+    "$mirach" gateway ls -o json | grep -q '"UP"'
+}
+
+printed() { # NUMBER ARGS...: runs that one of the commands in the last answer
+    words=$(sed -n 's/^mirach //p' answer | sed -n "$1p")
+    shift
+    # shellcheck disable=SC2086 # they are words
+    "$mirach" $words "$@" >/dev/null
+}
+
+closed_cluster() { # NETWORK PLACEMENT_GROUPS [MORE_ADDRESSES]; with a gateway, and logged in
+    nodes closed "$1"
+    export MIRACH_LOGIN="$work/login"
+    await "$mirach" cluster init --placement-groups "$2" --endpoint "unix:$work/state-1/admin.sock"
+    printed 1 --endpoint "unix:$work/state-2/admin.sock"
+    printed 2 --endpoint "unix:$work/state-3/admin.sock"
+    await "$mirach" user add bench --role admin --endpoint "unix:$work/state-1/admin.sock"
+    printed 1
+    gateway closed '' "${3:-}"
+    await "$mirach" gateway add closed
+    printed 1 --config closed.yaml
+}
+
 ticks() { # KIND: CPU time of its servers so far
     xargs sed 's/^.*) //' <"$1.stats" | awk '{ sum += $12 + $13 } END { print sum }'
 }
