@@ -8,7 +8,7 @@
 set -eu
 case "$# ${3:-}" in
   "2 ") modules='virtio_pci virtio_blk' programs=mkfs.ext4 ;;
-  "3 nvme") modules='virtio_pci virtio_net nvme-tcp xfs' programs='mkfs.ext4 e2fsck mkfs.xfs xfs_repair nvme fio' ;;
+  "3 nvme") modules='virtio_pci virtio_blk virtio_net nvme-tcp xfs' programs='mkfs.ext4 e2fsck mkfs.xfs xfs_repair nvme fio' ;;
   *) sed -n '2,7s/^# \{0,1\}//p' "$0" >&2; exit 2 ;;
 esac
 version=$1
