@@ -27,6 +27,8 @@ class ComputeHost(Guest):
         self.data = cloud.attach(volume, self.brick("properties"))
         self.forward(*(port for _, port, _ in self.data["portals"]))
         self.device = self.brick("connect_volume", self.data)
+        # As Nova does: os-brick extends only a device that it is told.
+        self.data["device_path"] = self.device["path"]
         print(f"{name}: Linux {self.run('uname -r')} has {self.device['path']} by {self.data['portals']}")
 
     def detach(self, cloud, volume):
