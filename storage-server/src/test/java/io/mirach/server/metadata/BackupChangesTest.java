@@ -3,6 +3,7 @@ package io.mirach.server.metadata;
 import static io.mirach.server.metadata.BackupSite.MINUTE;
 import static io.mirach.server.metadata.BackupSite.RULES;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.admin.backup.work.JobStep;
@@ -109,6 +110,17 @@ class BackupChangesTest {
                                 new BackupChange.RemoveBackup(
                                         new BackupId(site.chain(db).id(), 1), site.nowMs)))
                 .isEqualTo(ErrorCode.CONFLICT);
+    }
+
+    @Test
+    void aRestoreIsRefusedIfItsBackupExpiredWhileItWasLookedUp() {
+        List<Backup> found = site.backUp(schedule);
+        IntStream.range(0, 5).forEach(i -> site.backUp(schedule));
+        assertThat(kept(db)).doesNotContain(1L);
+
+        assertThatThrownBy(() -> site.follow(false, found, Optional.empty()))
+                .hasMessageContaining("backup 1 of db");
+        assertThat(site.backups().followers()).isEmpty();
     }
 
     @Test

@@ -26,6 +26,10 @@ public final class FollowerChanges {
 
     static long begin(Edit edit, BackupChange.Follow order) {
         edit.backups().store(order.store());
+        if (!order.standby()) {
+            order.targets()
+                    .forEach(target -> requireUnexpired(edit, order.store(), target.backup().id()));
+        }
         List<Follower.Member> members =
                 order.targets().stream().map(target -> member(edit, target, order.atMs())).toList();
         long id = edit.drawId();
@@ -45,6 +49,17 @@ public final class FollowerChanges {
             edit.backups().chainsOf(volume).forEach(chain -> ScheduleChanges.end(edit, chain.id()));
         }
         return id;
+    }
+
+    /** It may have expired while a worker looked it up. From now on the restore holds it. */
+    private static void requireUnexpired(Edit edit, String store, BackupId backup) {
+        Chain own = edit.backups().chains().get(backup.chain());
+        if (own != null
+                && own.store().equals(store)
+                && own.phase() == Chain.Phase.SCHEDULED
+                && own.kept().stream().anyMatch(kept -> kept.number() > backup.number())) {
+            own.backup(backup.number());
+        }
     }
 
     private static Follower.Member member(Edit edit, BackupChange.Target target, long atMs) {
