@@ -30,7 +30,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "chaos",
         hidden = true,
-        subcommands = MembersCommand.class,
+        subcommands = {MembersCommand.class, BackupsCommand.class},
         description = {
             "Break a cluster on purpose, and check what its clients saw.",
             "Starts storage nodes as processes of their own, runs a workload while faults strike,"
@@ -186,7 +186,7 @@ final class ChaosCommand implements Callable<Integer> {
                 folder());
     }
 
-    private static Path launcher() {
+    static Path launcher() {
         String home = System.getProperty("mirach.home");
         if (home == null) {
             throw new MirachException(
@@ -269,7 +269,7 @@ final class ChaosCommand implements Callable<Integer> {
         out.flush();
     }
 
-    private static void delete(Path folder) {
+    static void delete(Path folder) {
         try (Stream<Path> tree = Files.walk(folder)) {
             for (Path path : tree.sorted(Comparator.reverseOrder()).toList()) {
                 Files.delete(path);

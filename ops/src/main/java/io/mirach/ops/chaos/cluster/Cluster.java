@@ -139,6 +139,14 @@ public final class Cluster implements AutoCloseable {
         }
     }
 
+    /** A backup worker of an open cluster, with these lines in its configuration. */
+    public Gateway newWorker(String name, String settings) throws IOException {
+        Path folder = Files.createDirectory(equipment.folder().resolve(name));
+        Gateway worker = newGateway(name, List.of(), folder, Optional.empty());
+        worker.configure(endpoints(), settings);
+        return worker;
+    }
+
     private Gateway newGateway(String name, List<String> machine, Path folder, Optional<URI> nvme) {
         Gateway gateway =
                 new Gateway(name, machine, equipment.launcher(), folder, endpoints(), nvme);
@@ -420,7 +428,8 @@ public final class Cluster implements AutoCloseable {
         await(what, condition, () -> "not so yet");
     }
 
-    private void await(String what, Condition condition, Supplier<String> sight)
+    /** The same; a failure says what was seen instead. */
+    public void await(String what, Condition condition, Supplier<String> sight)
             throws InterruptedException {
         long deadline = clock.nanoTime() + LIMIT.toNanos();
         Optional<MirachException> last = Optional.empty();

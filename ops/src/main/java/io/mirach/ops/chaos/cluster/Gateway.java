@@ -76,6 +76,14 @@ public final class Gateway implements AutoCloseable {
         }
     }
 
+    /** Replaces its listeners and limits by these lines. */
+    void configure(List<String> endpoints, String settings) throws IOException {
+        Files.writeString(
+                config,
+                "name: %s\nendpoints: %s\nstate-dir: %s\n%s"
+                        .formatted(name, endpoints, stateDir, settings));
+    }
+
     public String name() {
         return name;
     }

@@ -117,6 +117,13 @@ public final class S3Server implements AutoCloseable {
         return "s3+http://127.0.0.1:" + port + "/" + bucket;
     }
 
+    /** The names of all objects in a bucket. */
+    public List<String> objects(String bucket) {
+        return client.listObjectsV2Paginator(list -> list.bucket(bucket)).contents().stream()
+                .map(object -> object.key())
+                .toList();
+    }
+
     public int port() {
         return port;
     }
