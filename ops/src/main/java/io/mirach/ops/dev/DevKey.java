@@ -19,10 +19,11 @@ import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /** The key for a dev cluster's backups. It outlives a reset, as the backups do. */
 final class DevKey {
-    private static final Duration WORKER_LIMIT = Duration.ofSeconds(20);
+    private static final Duration LIMIT = Duration.ofSeconds(20);
 
     private final KeyFiles files;
     private final Path nameFile;
@@ -39,7 +40,16 @@ final class DevKey {
     /** Its file, if the cluster uses it. A failure is only told: volumes need no key. */
     Optional<Path> ensure() throws InterruptedException {
         try {
-            return checked().map(files::fileOf);
+            // A node that knows no meta leader does not tell the level.
+            Optional<UpgradeView> upgrade =
+                    progress.watch(
+                            () -> admin.status().upgrade(),
+                            Optional::isPresent,
+                            none -> "waiting for a meta leader",
+                            LIMIT);
+            return upgrade.filter(known -> known.level() >= ClusterLevel.BACKUPS).isEmpty()
+                    ? Optional.empty()
+                    : checked().map(files::fileOf);
         } catch (MirachException | IOException | IllegalArgumentException e) {
             progress.tell("backups have no key yet: " + e.getMessage());
             return Optional.empty();
@@ -48,11 +58,9 @@ final class DevKey {
 
     private Optional<String> checked() throws IOException, InterruptedException {
         BackupClient client = new BackupClient(admin);
-        if (admin.status().upgrade().map(UpgradeView::level).orElse(0) < ClusterLevel.BACKUPS) {
-            return Optional.empty();
-        }
+
         List<KeyView> known =
-                client.keys().stream()
+                acrossElections(client::keys).stream()
                         .filter(
                                 key ->
                                         key.project().equals(VolumeLabels.DEFAULT_PROJECT)
@@ -72,17 +80,28 @@ final class DevKey {
                 client::summary,
                 now -> !now.workers().isEmpty(),
                 now -> "waiting for the backup worker",
-                WORKER_LIMIT);
-        client.addKey(
-                        new AddKeyRequest(
-                                name, Optional.of(VolumeLabels.DEFAULT_PROJECT), Optional.empty()))
-                .sample()
-                .ifPresent(
-                        sample ->
-                                client.checkKey(
-                                        name,
-                                        new KeyCheckRequest(
-                                                HexFormat.of().formatHex(files.unwrap(sample)))));
+                LIMIT);
+        acrossElections(
+                () ->
+                        client.addKey(
+                                        new AddKeyRequest(
+                                                name,
+                                                Optional.of(VolumeLabels.DEFAULT_PROJECT),
+                                                Optional.empty()))
+                                .sample()
+                                .map(
+                                        sample ->
+                                                client.checkKey(
+                                                        name,
+                                                        new KeyCheckRequest(
+                                                                HexFormat.of()
+                                                                        .formatHex(
+                                                                                files.unwrap(
+                                                                                        sample))))));
         return Optional.of(name);
+    }
+
+    private <T> T acrossElections(Supplier<T> repeatable) throws InterruptedException {
+        return progress.watch(repeatable, any -> true, any -> "", LIMIT);
     }
 }

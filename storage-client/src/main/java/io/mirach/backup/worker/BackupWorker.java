@@ -98,7 +98,7 @@ public final class BackupWorker implements AutoCloseable {
                         LOG.warn(
                                 "the backup worker gets no work: {} {}",
                                 failure.getMessage(),
-                                failure.remedy());
+                                failure.code() == ErrorCode.UNREACHABLE ? "" : failure.remedy());
                     }
                     boolean refused =
                             failure.code() == last && last.handling() == ErrorCode.Handling.FAIL;

@@ -26,8 +26,8 @@ public record BackupPlan(Backups backups, ClusterImage image, AgreedTime time) {
     private static final long MAX_POLL_MS = 60_000;
 
     /**
-     * Each store has lanes of its own at each worker. So neither long jobs nor a store that hangs
-     * hold up the rest.
+     * Each store has lanes of its own at each worker. So long jobs do not keep the rest from
+     * starting.
      */
     enum Lane {
         WHOLE(2),
