@@ -93,14 +93,17 @@ final class GatewayConfigFile {
 
     private static GatewayConfig configOf(Content content) {
         Limits limits = Optional.ofNullable(content.limits()).orElse(Limits.NONE);
-        List<String> endpoints = required("endpoints", content.endpoints());
+        List<HttpEndpoint> endpoints =
+                required("endpoints", content.endpoints()).stream()
+                        .flatMap(text -> endpoints(text).stream())
+                        .toList();
         List<String> listen =
                 content.backups() != null && content.listen() == null
                         ? List.of()
                         : required("listen", content.listen());
         return new GatewayConfig(
                 Optional.ofNullable(content.name()).orElseGet(GatewayConfigFile::hostName),
-                endpoints.stream().flatMap(text -> endpoints(text).stream()).toList(),
+                endpoints,
                 listen.stream()
                         .filter(text -> !NvmeAddress.isMeant(required("listen", text).strip()))
                         .map(GatewayConfigFile::listenAddress)

@@ -23,6 +23,7 @@ import io.mirach.model.backup.SavedVolume;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -198,18 +199,50 @@ class BackupCommandsTest extends CliOnFakeServer {
         assertThat(server.calls()).contains("DELETE " + CHAIN);
     }
 
-    private static StoredChainView stored(String name) {
+    private static BackupId firstOf(String name) {
+        return new BackupId(new UUID(0, name.hashCode()), 1);
+    }
+
+    private static StoredChainView stored(String name, String... together) {
         Backup backup =
                 new Backup(
-                        new BackupId(ID, 1),
+                        firstOf(name),
                         new ChainTerms(0, 1 << 30, KEY, false, Optional.empty()),
                         0,
                         new SavedVolume(name, 1 << 20, VolumeLabels.NONE, IoLimits.NONE, false),
-                        List.of(),
+                        Stream.of(together).map(BackupCommandsTest::firstOf).toList(),
                         RULES,
                         0,
                         false);
-        return new StoredChainView(ID, 1, Optional.of(backup), Optional.empty());
+        return new StoredChainView(backup.id().chain(), 1, Optional.of(backup), Optional.empty());
+    }
+
+    @Test
+    void restoringAllTakesTheMembersOfASetAsOfOneInstant() {
+        server.on(
+                        "GET /v1/backup-stores/paris/chains",
+                        List.of(stored("a", "b"), stored("b", "a"), stored("c")))
+                .on("GET /v1/volumes", List.of())
+                .on("GET /v1/restores", List.of())
+                .on(
+                        "POST /v1/restores",
+                        new RestoreView(
+                                7,
+                                "a",
+                                "default",
+                                "paris",
+                                firstOf("a"),
+                                4711,
+                                RestoreView.State.RUNNING,
+                                Optional.empty(),
+                                Optional.empty()));
+        assertThat(mirach("backup restore --all --from paris --no-wait").exitCode()).isZero();
+        assertThat(
+                        server.received().stream()
+                                .map(Object::toString)
+                                .filter(request -> request.contains("atMs"))
+                                .map(request -> request.contains("4711")))
+                .containsExactly(false, true, false);
     }
 
     @Test
