@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 
@@ -91,11 +92,18 @@ public final class FirstReads {
         try (NvmeHost host = connect(order)) {
             RequestPipeline writes = new RequestPipeline(8);
             for (long at = 0; at < sizeBytes; at += MIB) {
-                writes.submitted(host.write(at, imageAt(at, MIB)));
+                long offsetBytes = at;
+                ByteBuf data = imageAt(at, MIB);
+                writes.submitted(onLoop(host, () -> host.write(offsetBytes, data)));
             }
             writes.drain();
         }
         new HostClient(admin).withdraw(order);
+    }
+
+    private static <T> CompletableFuture<T> onLoop(
+            NvmeHost host, Supplier<CompletableFuture<T>> request) {
+        return CompletableFuture.supplyAsync(request, host.loop()).thenCompose(reply -> reply);
     }
 
     private static ByteBuf imageAt(long offsetBytes, int lengthBytes) {
@@ -141,7 +149,7 @@ public final class FirstReads {
     }
 
     private static void check(String name, NvmeHost host, long offsetBytes, boolean clone) {
-        ByteBuf found = host.read(offsetBytes, Block.BYTES).join();
+        ByteBuf found = onLoop(host, () -> host.read(offsetBytes, Block.BYTES)).join();
         boolean right =
                 found.equals(
                         clone
