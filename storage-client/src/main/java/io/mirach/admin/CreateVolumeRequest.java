@@ -3,6 +3,7 @@ package io.mirach.admin;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.HasDefault;
 import io.mirach.model.IoLimitsChange;
+import io.mirach.model.Pool;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
 import io.mirach.model.VolumeName;
@@ -18,6 +19,7 @@ import java.util.Optional;
  *     lease; may be left out
  * @param labels its project and tags; may be left out
  * @param limits on its requests and bytes per second, from level 4 on
+ * @param pool where it lies for life, from level 4 on; else in the pool "default"
  */
 public record CreateVolumeRequest(
         String name,
@@ -25,7 +27,8 @@ public record CreateVolumeRequest(
         Integer extentBytes,
         Boolean strictReads,
         @HasDefault VolumeLabels labels,
-        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<IoLimitsChange> limits) {
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<IoLimitsChange> limits,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> pool) {
     public CreateVolumeRequest {
         VolumeName.check(name);
         Volume.checkSize(sizeBytes);
@@ -34,6 +37,18 @@ public record CreateVolumeRequest(
         }
         strictReads = Objects.requireNonNullElse(strictReads, false);
         labels = Objects.requireNonNullElse(labels, VolumeLabels.NONE);
+        pool.ifPresent(named -> Pool.checkName("pool", named));
+    }
+
+    /** In the default pool. */
+    public CreateVolumeRequest(
+            String name,
+            long sizeBytes,
+            Integer extentBytes,
+            Boolean strictReads,
+            VolumeLabels labels,
+            Optional<IoLimitsChange> limits) {
+        this(name, sizeBytes, extentBytes, strictReads, labels, limits, Optional.empty());
     }
 
     /** Without limits. */

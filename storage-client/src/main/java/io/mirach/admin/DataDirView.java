@@ -1,5 +1,6 @@
 package io.mirach.admin;
 
+import io.mirach.model.Pool;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
@@ -12,16 +13,29 @@ import java.util.UUID;
  * @param raftAddress {@code host:port}
  * @param capacityBytes of the file system that it lies on
  * @param availableBytes free on that file system
+ * @param deviceClass by which pools choose it
  */
 public record DataDirView(
         Optional<UUID> id,
         String path,
         String raftAddress,
         long capacityBytes,
-        long availableBytes) {
+        long availableBytes,
+        String deviceClass) {
     public DataDirView {
         Objects.requireNonNull(id, "id");
         Objects.requireNonNull(path, "path");
         Objects.requireNonNull(raftAddress, "raftAddress");
+        deviceClass = Objects.requireNonNullElse(deviceClass, Pool.DEFAULT_CLASS);
+    }
+
+    /** Of the default class. */
+    public DataDirView(
+            Optional<UUID> id,
+            String path,
+            String raftAddress,
+            long capacityBytes,
+            long availableBytes) {
+        this(id, path, raftAddress, capacityBytes, availableBytes, Pool.DEFAULT_CLASS);
     }
 }

@@ -1,6 +1,7 @@
 package io.mirach.admin;
 
 import io.mirach.model.IoLimits;
+import io.mirach.model.Pool;
 import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
@@ -28,6 +29,7 @@ import java.util.stream.Stream;
  * @param schedule when snapshots are taken by themselves
  * @param parent of a clone that depends on one
  * @param hosts the orders to offer it over NVMe/TCP, by host
+ * @param pool where it lies
  */
 public record VolumeView(
         long id,
@@ -47,7 +49,8 @@ public record VolumeView(
         VolumeLabels labels,
         Optional<SnapshotSchedule> schedule,
         Optional<ParentView> parent,
-        List<HostOrderView> hosts) {
+        List<HostOrderView> hosts,
+        String pool) {
     public VolumeView {
         Objects.requireNonNull(name, "name");
         Objects.requireNonNull(allocatedBytes, "allocatedBytes");
@@ -61,9 +64,10 @@ public record VolumeView(
         resizingToBytes = Objects.requireNonNullElse(resizingToBytes, Optional.empty());
         parent = Objects.requireNonNullElse(parent, Optional.empty());
         hosts = hosts == null ? List.of() : List.copyOf(hosts);
+        pool = Objects.requireNonNullElse(pool, Pool.DEFAULT);
     }
 
-    /** Without host orders. */
+    /** In the default pool, without host orders. */
     public VolumeView(
             long id,
             String name,
@@ -100,7 +104,8 @@ public record VolumeView(
                 labels,
                 schedule,
                 parent,
-                List.of());
+                List.of(),
+                Pool.DEFAULT);
     }
 
     /** That gateway's own attachment; of several, the newest. */

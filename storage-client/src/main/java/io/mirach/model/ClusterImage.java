@@ -1,5 +1,6 @@
 package io.mirach.model;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -23,6 +24,7 @@ import org.pcollections.TreePMap;
  * @param access who uses a volume; volumes that nobody uses are left out
  * @param gateways by name
  * @param projects by name; absent from what releases without projects have written
+ * @param layout from level 4 on; see {@link Layout#of(ClusterImage)}
  */
 public record ClusterImage(
         long version,
@@ -34,7 +36,8 @@ public record ClusterImage(
         VolumeTable volumes,
         AccessTable access,
         Map<String, Gateway> gateways,
-        Map<String, Project> projects)
+        Map<String, Project> projects,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Layout> layout)
         implements TablesAsMaps {
     public ClusterImage {
         Objects.requireNonNull(clusterId, "clusterId");
@@ -46,6 +49,32 @@ public record ClusterImage(
         Objects.requireNonNull(access, "access");
         gateways = shared(gateways);
         projects = shared(projects == null ? Map.of() : projects);
+    }
+
+    /** Without a layout. */
+    public ClusterImage(
+            long version,
+            UUID clusterId,
+            UUID metaGroupId,
+            ReplicaSet metaReplicas,
+            NodeTable nodes,
+            GroupTable placementGroups,
+            VolumeTable volumes,
+            AccessTable access,
+            Map<String, Gateway> gateways,
+            Map<String, Project> projects) {
+        this(
+                version,
+                clusterId,
+                metaGroupId,
+                metaReplicas,
+                nodes,
+                placementGroups,
+                volumes,
+                access,
+                gateways,
+                projects,
+                Optional.empty());
     }
 
     /** Without projects. */
@@ -113,7 +142,8 @@ public record ClusterImage(
                 volumes,
                 access,
                 gateways,
-                projects);
+                projects,
+                layout);
     }
 
     public ClusterImage withMeta(ReplicaSet next) {
@@ -127,7 +157,8 @@ public record ClusterImage(
                 volumes,
                 access,
                 gateways,
-                projects);
+                projects,
+                layout);
     }
 
     public ClusterImage withNodes(Map<String, StorageNode> next) {
@@ -141,7 +172,8 @@ public record ClusterImage(
                 volumes,
                 access,
                 gateways,
-                projects);
+                projects,
+                layout);
     }
 
     public ClusterImage with(GroupTable next) {
@@ -155,7 +187,8 @@ public record ClusterImage(
                 volumes,
                 access,
                 gateways,
-                projects);
+                projects,
+                layout);
     }
 
     public ClusterImage with(VolumeTable next) {
@@ -169,7 +202,8 @@ public record ClusterImage(
                 next,
                 access,
                 gateways,
-                projects);
+                projects,
+                layout);
     }
 
     public ClusterImage with(AccessTable next) {
@@ -183,7 +217,8 @@ public record ClusterImage(
                 volumes,
                 next,
                 gateways,
-                projects);
+                projects,
+                layout);
     }
 
     public ClusterImage withGateways(Map<String, Gateway> next) {
@@ -197,7 +232,8 @@ public record ClusterImage(
                 volumes,
                 access,
                 next,
-                projects);
+                projects,
+                layout);
     }
 
     public ClusterImage withProjects(Map<String, Project> next) {
@@ -211,10 +247,26 @@ public record ClusterImage(
                 volumes,
                 access,
                 gateways,
+                next,
+                layout);
+    }
+
+    public ClusterImage withLayout(Optional<Layout> next) {
+        return new ClusterImage(
+                version,
+                clusterId,
+                metaGroupId,
+                metaReplicas,
+                nodes,
+                placementGroups,
+                volumes,
+                access,
+                gateways,
+                projects,
                 next);
     }
 
-    /** What everyone needs: nodes, placement groups and the meta group's members. */
+    /** What everyone needs: nodes, pools, placement groups and the meta group's members. */
     public ClusterImage topology() {
         return new ClusterImage(
                 version,
@@ -223,14 +275,17 @@ public record ClusterImage(
                 metaReplicas,
                 nodes,
                 placementGroups,
+                VolumeTable.EMPTY,
+                AccessTable.EMPTY,
                 Map.of(),
                 Map.of(),
-                Map.of());
+                layout);
     }
 
     public boolean hasTopologyOf(ClusterImage other) {
         return metaReplicas.equals(other.metaReplicas)
                 && nodes.equals(other.nodes)
+                && layout.equals(other.layout)
                 && placementGroups.equals(other.placementGroups);
     }
 
@@ -300,6 +355,11 @@ public record ClusterImage(
         return volumes.beingSealed()
                 .filter(volume -> volume.setBeingTaken().filter(id -> id == set).isPresent())
                 .toList();
+    }
+
+    /** The name of the pool that a volume lies in. */
+    public String poolOf(Volume volume) {
+        return placementGroups.get(volume.slots().get(0)).poolName();
     }
 
     /** Who uses a volume. */

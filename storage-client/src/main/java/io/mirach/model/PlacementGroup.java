@@ -14,6 +14,7 @@ import java.util.function.UnaryOperator;
  * @param scrub when its replicas were last proven to be well
  * @param recovery the last time that it was recovered with possible loss
  * @param proofs its comparisons under way; from level 4 on
+ * @param pool empty for the default pool
  */
 public record PlacementGroup(
         PlacementGroupId id,
@@ -23,7 +24,8 @@ public record PlacementGroup(
         State state,
         ScrubTimes scrub,
         Optional<GroupRecovery> recovery,
-        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Proofs> proofs) {
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Proofs> proofs,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> pool) {
     /** Where a placement group is in its life. */
     public enum State {
         /** Logged, not yet created on every member. */
@@ -43,9 +45,10 @@ public record PlacementGroup(
         scrub = Objects.requireNonNullElse(scrub, ScrubTimes.NEVER);
         recovery = Objects.requireNonNullElse(recovery, Optional.empty());
         proofs = Objects.requireNonNullElse(proofs, Optional.empty());
+        pool = pool.filter(name -> !name.equals(Pool.DEFAULT));
     }
 
-    /** One without comparisons. */
+    /** One of the default pool, without comparisons. */
     public PlacementGroup(
             PlacementGroupId id,
             UUID raftGroupId,
@@ -62,6 +65,7 @@ public record PlacementGroup(
                 state,
                 scrub,
                 recovery,
+                Optional.empty(),
                 Optional.empty());
     }
 
@@ -82,24 +86,28 @@ public record PlacementGroup(
                 Optional.empty());
     }
 
+    public String poolName() {
+        return pool.orElse(Pool.DEFAULT);
+    }
+
     public PlacementGroup with(ReplicaSet other) {
         return new PlacementGroup(
-                id, raftGroupId, other, preferredLeader, state, scrub, recovery, proofs);
+                id, raftGroupId, other, preferredLeader, state, scrub, recovery, proofs, pool);
     }
 
     public PlacementGroup ledBy(UUID preferred) {
         return new PlacementGroup(
-                id, raftGroupId, replicaSet, preferred, state, scrub, recovery, proofs);
+                id, raftGroupId, replicaSet, preferred, state, scrub, recovery, proofs, pool);
     }
 
     public PlacementGroup in(State next) {
         return new PlacementGroup(
-                id, raftGroupId, replicaSet, preferredLeader, next, scrub, recovery, proofs);
+                id, raftGroupId, replicaSet, preferredLeader, next, scrub, recovery, proofs, pool);
     }
 
     public PlacementGroup with(ScrubTimes times) {
         return new PlacementGroup(
-                id, raftGroupId, replicaSet, preferredLeader, state, times, recovery, proofs);
+                id, raftGroupId, replicaSet, preferredLeader, state, times, recovery, proofs, pool);
     }
 
     public PlacementGroup with(GroupRecovery changed) {
@@ -111,7 +119,8 @@ public record PlacementGroup(
                 state,
                 scrub,
                 Optional.of(changed),
-                proofs);
+                proofs,
+                pool);
     }
 
     public PlacementGroup withProofs(UnaryOperator<Proofs> change) {
@@ -124,7 +133,8 @@ public record PlacementGroup(
                 scrub,
                 recovery,
                 Optional.of(change.apply(Proofs.of(this)))
-                        .filter(next -> !next.equals(Proofs.NONE)));
+                        .filter(next -> !next.equals(Proofs.NONE)),
+                pool);
     }
 
     /** Goes on as another Raft group, which its survivor leads, once it has taken over. */
@@ -137,7 +147,9 @@ public record PlacementGroup(
                 State.RECOVERING,
                 // What was proven of it was proven of another state.
                 ScrubTimes.NEVER,
-                Optional.of(from));
+                Optional.of(from),
+                Optional.empty(),
+                pool);
     }
 
     /** The Raft group that has its blocks: until a survivor has taken over, the one before. */

@@ -100,7 +100,8 @@ public enum ErrorCode {
     STORE_FAILED(103, Handling.FAIL),
     /** The holder of a wrapping key is out of reach, or refuses. */
     KEY_UNAVAILABLE(104, Handling.FAIL),
-    NO_BACKUP_WORKER(105, Handling.FAIL);
+    NO_BACKUP_WORKER(105, Handling.FAIL),
+    NO_SUCH_POOL(106, Handling.FAIL);
 
     /** What the one who asked does next. */
     public enum Handling {

@@ -192,7 +192,7 @@ public final class InProcessCluster implements AutoCloseable {
     }
 
     public ClusterView init() {
-        return admin().initCluster(new InitRequest(httpAddresses(), 0));
+        return admin().initCluster(new InitRequest(httpAddresses(), httpAddresses().size()));
     }
 
     /** An admin client that asks the nodes in order. */

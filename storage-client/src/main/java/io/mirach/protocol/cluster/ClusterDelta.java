@@ -1,10 +1,12 @@
 package io.mirach.protocol.cluster;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.AccessTable;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Gateway;
 import io.mirach.model.GroupTable;
 import io.mirach.model.IdTable;
+import io.mirach.model.Layout;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Project;
@@ -38,7 +40,8 @@ public record ClusterDelta(
         List<Gateway> gateways,
         List<String> removedGateways,
         List<Project> projects,
-        List<String> removedProjects) {
+        List<String> removedProjects,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Layout> layout) {
     public ClusterDelta {
         // Absent from what nodes without projects send.
         projects = projects == null ? List.of() : projects;
@@ -64,7 +67,8 @@ public record ClusterDelta(
                 changed(from.gateways(), to.gateways()),
                 removed(from.gateways(), to.gateways()),
                 changed(from.projects(), to.projects()),
-                removed(from.projects(), to.projects()));
+                removed(from.projects(), to.projects()),
+                from.layout().equals(to.layout()) ? Optional.empty() : to.layout());
     }
 
     /** The image at {@link #toVersion}, made from the one at {@link #fromVersion}. */
@@ -77,6 +81,7 @@ public record ClusterDelta(
                             + image.version());
         }
         return image.at(toVersion)
+                .withLayout(layout.or(image::layout))
                 .withMeta(metaReplicas.orElse(image.metaReplicas()))
                 .withNodes(patched(image.nodes(), nodes, StorageNode::name, removedNodes))
                 .with(

@@ -20,6 +20,7 @@ import io.mirach.host.FakeMachine;
 import io.mirach.model.Attachment;
 import io.mirach.model.HostOrder;
 import io.mirach.model.IoLimits;
+import io.mirach.model.Pool;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeLabels;
@@ -121,7 +122,8 @@ class MapCommandsTest extends CliOnFakeServer {
                 VolumeLabels.NONE,
                 Optional.empty(),
                 Optional.empty(),
-                List.of(orders));
+                List.of(orders),
+                Pool.DEFAULT);
     }
 
     /** Forgets the answers and calls so far. */

@@ -13,6 +13,7 @@ import io.mirach.cli.CliRun;
 import io.mirach.model.Attachment;
 import io.mirach.model.IoLimits;
 import io.mirach.model.PathState;
+import io.mirach.model.Pool;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
 import java.util.List;
@@ -81,7 +82,8 @@ class MappedVolumeTest extends CliOnFakeServer {
                 VolumeLabels.NONE,
                 Optional.empty(),
                 Optional.empty(),
-                List.of(ORDER));
+                List.of(ORDER),
+                Pool.DEFAULT);
     }
 
     private void layOut() {

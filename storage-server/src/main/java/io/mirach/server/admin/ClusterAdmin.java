@@ -3,6 +3,7 @@ package io.mirach.server.admin;
 import io.mirach.admin.ClusterView;
 import io.mirach.admin.StatusView;
 import io.mirach.client.transport.NodeConnections;
+import io.mirach.model.Pool;
 import io.mirach.model.trust.Caller;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.admin.access.AuditAdmin;
@@ -29,6 +30,7 @@ import io.mirach.server.admin.node.ScrubAdmin;
 import io.mirach.server.admin.volume.CloneAdmin;
 import io.mirach.server.admin.volume.Creations;
 import io.mirach.server.admin.volume.EncryptionAdmin;
+import io.mirach.server.admin.volume.NewSlots;
 import io.mirach.server.admin.volume.SnapshotAdmin;
 import io.mirach.server.admin.volume.TrashAdmin;
 import io.mirach.server.admin.volume.VolumeAdmin;
@@ -88,6 +90,7 @@ public final class ClusterAdmin {
     private final Map<String, CompletableFuture<Void>> creationsUnderWay;
     private final RecentCounts counts;
     private final Dispatch dispatch;
+    private final NewSlots slots;
 
     public ClusterAdmin(Parts parts) {
         this(
@@ -102,7 +105,8 @@ public final class ClusterAdmin {
                         parts.connections()),
                 new ConcurrentHashMap<>(),
                 new RecentCounts(() -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime())),
-                new Dispatch(parts.meta(), parts.map(), parts.clock()));
+                new Dispatch(parts.meta(), parts.map(), parts.clock()),
+                new NewSlots(parts.map()::image, parts.observations()));
     }
 
     private ClusterAdmin(
@@ -110,18 +114,20 @@ public final class ClusterAdmin {
             MetaLeader leader,
             Map<String, CompletableFuture<Void>> creationsUnderWay,
             RecentCounts counts,
-            Dispatch dispatch) {
+            Dispatch dispatch,
+            NewSlots slots) {
         this.parts = parts;
         this.leader = leader;
         this.creationsUnderWay = creationsUnderWay;
         this.counts = counts;
         this.dispatch = dispatch;
+        this.slots = slots;
     }
 
     /** See {@link MetaLeader#as}. */
     ClusterAdmin as(Caller caller, String action) {
         return new ClusterAdmin(
-                parts, leader.as(caller, action), creationsUnderWay, counts, dispatch);
+                parts, leader.as(caller, action), creationsUnderWay, counts, dispatch, slots);
     }
 
     /** The cluster as this node knows it. */
@@ -197,12 +203,7 @@ public final class ClusterAdmin {
 
     VolumeAdmin volumeAdmin() {
         return new VolumeAdmin(
-                leader,
-                creations(),
-                parts.observations(),
-                parts.survey(),
-                parts.outlook(),
-                parts.clock());
+                leader, creations(), slots, parts.survey(), parts.outlook(), parts.clock());
     }
 
     EncryptionAdmin encryptionAdmin() {
@@ -246,7 +247,7 @@ public final class ClusterAdmin {
     }
 
     FollowerAdmin followerAdmin() {
-        return new FollowerAdmin(backupDesk(), volumeAdmin()::slotsOfNewVolume);
+        return new FollowerAdmin(backupDesk(), () -> slots.in(Pool.DEFAULT));
     }
 
     KeyAdmin keyAdmin() {

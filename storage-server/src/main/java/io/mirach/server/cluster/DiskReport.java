@@ -1,5 +1,6 @@
 package io.mirach.server.cluster;
 
+import io.mirach.model.Pool;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
@@ -20,7 +21,8 @@ public record DiskReport(
         String device,
         String fileSystem,
         State state,
-        String reason) {
+        String reason,
+        String deviceClass) {
     public enum State {
         SERVING,
         OPENING,
@@ -41,5 +43,17 @@ public record DiskReport(
         Objects.requireNonNull(fileSystem, "fileSystem");
         Objects.requireNonNull(state, "state");
         Objects.requireNonNull(reason, "reason");
+        deviceClass = Objects.requireNonNullElse(deviceClass, Pool.DEFAULT_CLASS);
+    }
+
+    /** Of the default class. */
+    public DiskReport(
+            Optional<UUID> dataDir,
+            String path,
+            String device,
+            String fileSystem,
+            State state,
+            String reason) {
+        this(dataDir, path, device, fileSystem, state, reason, Pool.DEFAULT_CLASS);
     }
 }

@@ -4,6 +4,8 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
 import io.mirach.model.PlacementGroup;
+import io.mirach.model.Pool;
+import io.mirach.raft.ReplicaStatus;
 import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.DiskSight;
 import io.mirach.server.store.space.Room;
@@ -17,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /** What the meta leader has heard of single disks over time. Thread-safe. */
-final class HeardDisks {
+public final class HeardDisks {
     // Groups also shrink.
     private static final long SIZE_KEPT_NANOS = TimeUnit.HOURS.toNanos(1);
 
@@ -32,7 +34,9 @@ final class HeardDisks {
     private final LongSupplier nanoTime;
     private final Map<UUID, Out> out = new HashMap<>();
     private final Map<String, Integer> maxReplicas = new HashMap<>();
-    // Both by Raft group.
+    private final Map<UUID, ClusterSight.Room> lastRooms = new HashMap<>();
+    // All by Raft group.
+    private final Map<UUID, Long> liveBytes = new HashMap<>();
     private final Map<UUID, Begun> begun = new HashMap<>();
     private final Map<UUID, GivenUp> givenUp = new HashMap<>();
 
@@ -43,6 +47,8 @@ final class HeardDisks {
     synchronized void clear() {
         out.clear();
         maxReplicas.clear();
+        lastRooms.clear();
+        liveBytes.clear();
         begun.clear();
         givenUp.clear();
     }
@@ -64,6 +70,23 @@ final class HeardDisks {
                         (before, now) -> new Out(before.sinceNanos, before.failed || now.failed));
             }
         }
+        lastRooms.putAll(rooms(heartbeat, true));
+        for (NodeHeartbeat.ReplicaReport report : heartbeat.replicas()) {
+            if (report.status().role() == ReplicaStatus.Role.LEADER) {
+                report.liveBytes()
+                        .ifPresent(bytes -> liveBytes.put(report.status().groupId(), bytes));
+            }
+        }
+    }
+
+    /** What a group stores, as one of its leaders last told; empty until one has. */
+    public synchronized Optional<Long> liveBytes(UUID raftGroupId) {
+        return Optional.ofNullable(liveBytes.get(raftGroupId));
+    }
+
+    /** As it was when the data dir last served. */
+    public synchronized Optional<ClusterSight.Room> lastRoom(UUID dataDir) {
+        return Optional.ofNullable(lastRooms.get(dataDir));
     }
 
     /** Empty from releases whose nodes end with any of their disks. */
@@ -77,8 +100,12 @@ final class HeardDisks {
         return out.containsKey(dataDir);
     }
 
-    /** Of the data dirs that a node serves. */
-    synchronized Map<UUID, ClusterSight.Room> rooms(NodeHeartbeat heartbeat) {
+    /**
+     * Of the data dirs that a node serves.
+     *
+     * @param classes false if all are to count as of the default class
+     */
+    synchronized Map<UUID, ClusterSight.Room> rooms(NodeHeartbeat heartbeat, boolean classes) {
         Map<UUID, ClusterSight.Room> rooms = new HashMap<>();
         for (NodeHeartbeat.DirUsage dir : heartbeat.dirs()) {
             String fileSystem =
@@ -95,7 +122,11 @@ final class HeardDisks {
                                 dir.capacityBytes() - dir.reservedBytes().orElse(0),
                                 dir.room() == Room.AMPLE,
                                 dir.room() == Room.LOW,
-                                heartbeat.node().name() + " " + fileSystem));
+                                heartbeat.node().name() + " " + fileSystem,
+                                report(heartbeat, dir.dataDir())
+                                        .filter(any -> classes)
+                                        .map(DiskReport::deviceClass)
+                                        .orElse(Pool.DEFAULT_CLASS)));
             }
         }
         return rooms;
@@ -110,6 +141,7 @@ final class HeardDisks {
             int level) {
         long now = nanoTime.getAsLong();
         out.keySet().removeIf(dir -> image.nodeOfDataDir(dir).isEmpty());
+        lastRooms.keySet().removeIf(dir -> image.nodeOfDataDir(dir).isEmpty());
         Set<UUID> lost = new HashSet<>();
         out.forEach(
                 (dir, since) -> {
@@ -135,7 +167,12 @@ final class HeardDisks {
         Map<UUID, Long> leastBytes = new HashMap<>();
         givenUp.forEach((group, move) -> leastBytes.put(group, move.copiedBytes));
         return new DiskSight(
-                out.keySet(), lost, maxReplicas, leastBytes, level >= ClusterLevel.CHECKS_AT_APPLY);
+                out.keySet(),
+                lost,
+                maxReplicas,
+                leastBytes,
+                liveBytes,
+                level >= ClusterLevel.CHECKS_AT_APPLY);
     }
 
     /** Once a copy that did not fit is deleted, its disk would seem large enough again. */

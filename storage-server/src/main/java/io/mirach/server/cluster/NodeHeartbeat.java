@@ -1,5 +1,6 @@
 package io.mirach.server.cluster;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.StorageNode;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.server.store.space.Room;
@@ -199,13 +200,16 @@ public record NodeHeartbeat(
      * @param lostBecause of a lost replica
      * @param unmergedBytes what is still to be copied or dropped in the group until nothing is left
      *     of its deleted snapshots; told by its leader, else 0
+     * @param liveBytes what the group stores; told by its leader once that has counted, and by no
+     *     release below level 4
      */
     public record ReplicaReport(
             UUID dataDir,
             ReplicaStatus status,
             Optional<String> lostBecause,
             Damage damage,
-            long unmergedBytes) {
+            long unmergedBytes,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) OptionalLong liveBytes) {
         public ReplicaReport {
             Objects.requireNonNull(dataDir, "dataDir");
             Objects.requireNonNull(status, "status");
@@ -215,21 +219,32 @@ public record NodeHeartbeat(
 
         /** A replica that is at work. */
         public static ReplicaReport of(UUID dataDir, ReplicaStatus status) {
-            return new ReplicaReport(dataDir, status, Optional.empty(), Damage.NONE, 0);
+            return new ReplicaReport(
+                    dataDir, status, Optional.empty(), Damage.NONE, 0, OptionalLong.empty());
         }
 
         /** A replica that was set aside. */
         public static ReplicaReport lost(UUID dataDir, UUID groupId, String because) {
             return new ReplicaReport(
-                    dataDir, ReplicaStatus.lost(groupId), Optional.of(because), Damage.NONE, 0);
+                    dataDir,
+                    ReplicaStatus.lost(groupId),
+                    Optional.of(because),
+                    Damage.NONE,
+                    0,
+                    OptionalLong.empty());
         }
 
         public ReplicaReport with(Damage newDamage) {
-            return new ReplicaReport(dataDir, status, lostBecause, newDamage, unmergedBytes);
+            return new ReplicaReport(
+                    dataDir, status, lostBecause, newDamage, unmergedBytes, liveBytes);
         }
 
         public ReplicaReport withUnmerged(long bytes) {
-            return new ReplicaReport(dataDir, status, lostBecause, damage, bytes);
+            return new ReplicaReport(dataDir, status, lostBecause, damage, bytes, liveBytes);
+        }
+
+        public ReplicaReport withLive(OptionalLong bytes) {
+            return new ReplicaReport(dataDir, status, lostBecause, damage, unmergedBytes, bytes);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.mirach.server.cluster;
 
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
 import io.mirach.model.NodeDuty;
 import io.mirach.model.PlacementGroup;
@@ -159,6 +160,10 @@ public final class NodeObservations {
         return still;
     }
 
+    public HeardDisks disks() {
+        return disks;
+    }
+
     public TwinNodes twins() {
         return twins;
     }
@@ -267,6 +272,11 @@ public final class NodeObservations {
     public synchronized long unledMs(UUID raftGroupId) {
         Long last = lastLedNanos.get(raftGroupId);
         return last == null ? gatheringMs() : ageMs(last);
+    }
+
+    /** A new group has had no time to elect a leader. */
+    public synchronized void created(UUID raftGroupId) {
+        lastLedNanos.put(raftGroupId, nanoTime.getAsLong());
     }
 
     /** Somebody tries to move a group's leader: it rests anew. */
@@ -426,7 +436,9 @@ public final class NodeObservations {
                                     held.add(
                                             new ClusterSight.Held(
                                                     report.dataDir(), report.status().groupId())));
-            rooms.putAll(disks.rooms(heartbeat));
+            rooms.putAll(
+                    disks.rooms(
+                            heartbeat, level >= ClusterLevel.POOLS || image.layout().isPresent()));
         }
         Set<UUID> unfit = new HashSet<>(slowDisks());
         up.stream()

@@ -73,7 +73,8 @@ public final class ReportedReplicas {
                         status.configurationIndex()),
                 report.lostBecause(),
                 report.damage(),
-                report.unmergedBytes());
+                report.unmergedBytes(),
+                report.liveBytes());
     }
 
     private static ReplicaStatus.Follower steady(ReplicaStatus.Follower follower) {

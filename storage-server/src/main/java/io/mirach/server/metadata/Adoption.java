@@ -5,6 +5,7 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.LayerId;
 import io.mirach.model.Lifecycle;
 import io.mirach.model.Origin;
+import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Project;
 import io.mirach.model.SizeOrder;
@@ -22,6 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -117,6 +119,18 @@ final class Adoption {
      */
     private List<PlacementGroupId> slots() {
         Optional<Volume> parent = heldOrigin().map(Origin::volume).flatMap(image.volumes()::find);
+        Set<String> pools =
+                stock.slotBits().keySet().stream()
+                        .map(group -> image.placementGroups().get(group).poolName())
+                        .collect(Collectors.toSet());
+        Optional<PlacementGroupId> spare =
+                image.placementGroups().values().stream()
+                        .filter(group -> lacksIt(group.id()))
+                        .min(
+                                Comparator.<PlacementGroup, Boolean>comparing(
+                                                group -> !pools.contains(group.poolName()))
+                                        .thenComparing(PlacementGroup::id))
+                        .map(PlacementGroup::id);
         return IntStream.range(0, Slot.COUNT)
                 .mapToObj(
                         slot ->
@@ -131,12 +145,7 @@ final class Adoption {
                                                 () ->
                                                         parent.map(its -> its.slots().get(slot))
                                                                 .filter(this::lacksIt))
-                                        .or(
-                                                () ->
-                                                        image.placementGroups().keySet().stream()
-                                                                .filter(this::lacksIt)
-                                                                .sorted()
-                                                                .findFirst())
+                                        .or(() -> spare)
                                         .orElseThrow())
                 .toList();
     }

@@ -4,6 +4,7 @@ import static io.mirach.model.ClusterImage.shared;
 
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Gateway;
+import io.mirach.model.Layout;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.Project;
 import io.mirach.model.ReplicaSet;
@@ -14,6 +15,7 @@ import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeTable;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 
 /** The next version of an image with one table changed; the other tables are shared. */
 final class ImageEdit {
@@ -21,6 +23,10 @@ final class ImageEdit {
 
     static ClusterImage put(ClusterImage image, StorageNode node) {
         return next(image).withNodes(shared(image.nodes()).plus(node.name(), node));
+    }
+
+    static ClusterImage put(ClusterImage image, Layout layout) {
+        return next(image).withLayout(Optional.of(layout));
     }
 
     static ClusterImage removeNode(ClusterImage image, String name) {

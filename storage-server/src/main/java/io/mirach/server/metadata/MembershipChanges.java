@@ -2,9 +2,10 @@ package io.mirach.server.metadata;
 
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Gateway;
+import io.mirach.model.Layout;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
-import io.mirach.model.ReplicaSet;
+import io.mirach.model.Pool;
 import io.mirach.model.StorageNode;
 import io.mirach.model.trust.Role;
 import io.mirach.protocol.ErrorCode;
@@ -31,28 +32,22 @@ final class MembershipChanges {
         form.nodes().forEach(node -> nodes.put(node.name(), node));
         Map<PlacementGroupId, PlacementGroup> groups = new HashMap<>();
         for (NodeCommand.NewGroup group : form.placementGroups()) {
-            PlacementGroupId id = new PlacementGroupId(groups.size() + 1);
-            groups.put(
-                    id,
-                    new PlacementGroup(
-                            id,
-                            group.raftGroupId(),
-                            new ReplicaSet(1, group.replicas()),
-                            group.preferredLeader(),
-                            PlacementGroup.State.CREATING));
+            PlacementGroup made = group.numbered(groups.size() + 1, Pool.DEFAULT);
+            groups.put(made.id(), made);
         }
         return MetaTransition.to(
                 state,
                 new ClusterImage(
-                        FIRST_VERSION,
-                        form.clusterId(),
-                        form.metaGroupId(),
-                        form.metaReplicas(),
-                        nodes,
-                        groups,
-                        Map.of(),
-                        Map.of(),
-                        Map.of()));
+                                FIRST_VERSION,
+                                form.clusterId(),
+                                form.metaGroupId(),
+                                form.metaReplicas(),
+                                nodes,
+                                groups,
+                                Map.of(),
+                                Map.of(),
+                                Map.of())
+                        .withLayout(form.pool().map(Layout::of)));
     }
 
     static MetaTransition activate(MetaState state, ClusterImage image, PlacementGroupId id) {

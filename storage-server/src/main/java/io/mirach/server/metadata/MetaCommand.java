@@ -20,6 +20,10 @@ import io.mirach.model.ClusterImage;
     @JsonSubTypes.Type(value = DiskCommand.AddDisk.class, name = "add-disk"),
     @JsonSubTypes.Type(value = DiskCommand.DrainDisk.class, name = "drain-disk"),
     @JsonSubTypes.Type(value = DiskCommand.RemoveDisk.class, name = "remove-disk"),
+    @JsonSubTypes.Type(value = LayoutCommand.SetPool.class, name = "set-pool"),
+    @JsonSubTypes.Type(value = LayoutCommand.SetLevelling.class, name = "set-levelling"),
+    @JsonSubTypes.Type(value = LayoutCommand.AddGroups.class, name = "add-groups"),
+    @JsonSubTypes.Type(value = LayoutCommand.ResizeMetaGroup.class, name = "resize-meta-group"),
     @JsonSubTypes.Type(value = GroupCommand.MoveReplica.class, name = "move-replica"),
     @JsonSubTypes.Type(value = GroupCommand.EndMove.class, name = "end-move"),
     @JsonSubTypes.Type(value = GroupCommand.PreferLeader.class, name = "prefer-leader"),
@@ -128,6 +132,7 @@ import io.mirach.model.ClusterImage;
 public sealed interface MetaCommand
         permits NodeCommand,
                 DiskCommand,
+                LayoutCommand,
                 AllOf,
                 BackupCommand,
                 AboutVolume,

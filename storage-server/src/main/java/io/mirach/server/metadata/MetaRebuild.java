@@ -119,7 +119,8 @@ public record MetaRebuild(
                 own.volumes(),
                 own.access(),
                 own.gateways(),
-                own.projects());
+                own.projects(),
+                newest.layout());
     }
 
     /** The lost ones stay in the map, so that they are replaced as those of any group. */

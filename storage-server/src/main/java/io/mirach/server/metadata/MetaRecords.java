@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.Gateway;
+import io.mirach.model.Layout;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Project;
@@ -46,6 +47,7 @@ import java.util.stream.Stream;
  * state                format, counters, map version, cluster id, meta group and its members
  * node/NAME  group/ID  volume/ID  access/VOLUME-ID  gateway/NAME
  * level                from the first raise on
+ * layout               pools and levelling, from level 4 on
  * receipt/KEY          from level 1 on
  * snapshot/VOLUME-ID/ID from level 2 on; below it, they are a part of their volume
  * recovery  finding/VOLUME-ID  after a recovery of the meta group
@@ -57,6 +59,7 @@ final class MetaRecords {
     private static final int FORMAT = 2;
     private static final String STATE = "state";
     private static final String LEVEL = "level";
+    private static final String LAYOUT = "layout";
     private static final String RECEIPT = "receipt";
     private static final String RECOVERY = "recovery";
     private static final String FINDING = "finding";
@@ -225,6 +228,7 @@ final class MetaRecords {
     }
 
     private static void add(ClusterDelta delta, Map<String, byte[]> puts, List<String> deletes) {
+        delta.layout().ifPresent(layout -> puts.put(LAYOUT, json(layout)));
         delta.nodes().forEach(n -> puts.put("node/" + n.name(), json(n)));
         delta.removedNodes().forEach(n -> deletes.add("node/" + n));
         delta.placementGroups().forEach(g -> puts.put("group/" + g.id().value(), json(g)));
@@ -288,7 +292,7 @@ final class MetaRecords {
                 return;
             }
             switch (parts[0]) {
-                case STATE, LEVEL, RECOVERY -> heads.put(key, value);
+                case STATE, LEVEL, LAYOUT, RECOVERY -> heads.put(key, value);
                 case FINDING -> findings.put(parts[1], read(value, String.class));
                 case RECEIPT ->
                         receipts.put(
@@ -347,6 +351,8 @@ final class MetaRecords {
                         own.sort(Comparator.comparingLong(Snapshot::id));
                         volumes.put(id, volumes.get(id).withSnapshots(own));
                     });
+            Optional<Layout> layout =
+                    Optional.ofNullable(heads.get(LAYOUT)).map(value -> read(value, Layout.class));
             Optional<ClusterImage> image =
                     head.clusterId()
                             .map(
@@ -361,7 +367,8 @@ final class MetaRecords {
                                                             volumes,
                                                             access,
                                                             gateways)
-                                                    .withProjects(projects));
+                                                    .withProjects(projects)
+                                                    .withLayout(layout));
             ClusterLevel level =
                     heads.containsKey(LEVEL)
                             ? read(heads.get(LEVEL), ClusterLevel.class)

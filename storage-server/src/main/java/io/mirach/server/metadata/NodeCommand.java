@@ -1,29 +1,63 @@
 package io.mirach.server.metadata;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
 import io.mirach.model.Gateway;
 import io.mirach.model.NodeDuty;
+import io.mirach.model.PlacementGroup;
+import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Pool;
 import io.mirach.model.Replica;
 import io.mirach.model.ReplicaSet;
+import io.mirach.model.ScrubTimes;
 import io.mirach.model.StorageNode;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 
 /** Changes of the cluster itself: its nodes and gateways. */
 public sealed interface NodeCommand extends MetaCommand {
     /** A placement group to be created. */
-    record NewGroup(UUID raftGroupId, List<Replica> replicas, UUID preferredLeader) {}
+    record NewGroup(UUID raftGroupId, List<Replica> replicas, UUID preferredLeader) {
+        PlacementGroup numbered(int number, String pool) {
+            return new PlacementGroup(
+                    new PlacementGroupId(number),
+                    raftGroupId,
+                    new ReplicaSet(1, replicas),
+                    preferredLeader,
+                    PlacementGroup.State.CREATING,
+                    ScrubTimes.NEVER,
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.of(pool));
+        }
+    }
 
-    /** Makes the first cluster map. Again for the same cluster: no change. */
+    /**
+     * Makes the first cluster map. Again for the same cluster: no change.
+     *
+     * @param pool the default one, if all nodes begin at level 4
+     */
     record FormCluster(
             UUID clusterId,
             UUID metaGroupId,
             ReplicaSet metaReplicas,
             List<StorageNode> nodes,
-            List<NewGroup> placementGroups)
+            List<NewGroup> placementGroups,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Pool> pool)
             implements NodeCommand {
+        /** Below level 4. */
+        public FormCluster(
+                UUID clusterId,
+                UUID metaGroupId,
+                ReplicaSet metaReplicas,
+                List<StorageNode> nodes,
+                List<NewGroup> placementGroups) {
+            this(clusterId, metaGroupId, metaReplicas, nodes, placementGroups, Optional.empty());
+        }
+
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return MembershipChanges.form(state, this);

@@ -20,6 +20,7 @@ import io.mirach.server.chunk.ChunkReply;
 import io.mirach.server.chunk.ChunkService;
 import io.mirach.server.chunk.ChunkStateMachine;
 import io.mirach.server.chunk.LayerReaper;
+import io.mirach.server.chunk.LiveBytes;
 import io.mirach.server.cluster.NodeHeartbeat;
 import io.mirach.server.maintenance.NodeRepairs;
 import io.mirach.server.maintenance.Repairs;
@@ -47,17 +48,24 @@ public final class HostedGroups {
     private final ChunkService chunks;
     private final NodeRepairs repairs;
     private final LayerReaper reaper;
+    private final LiveBytes live;
     // Which Raft group is which, as far as this node knows. Guarded by this.
     private final ServedByMap servedByMap = new ServedByMap();
     // Guarded by this.
     private Optional<ClusterImage> map = Optional.empty();
     private Optional<ClusterImage> addresses = Optional.empty();
 
-    HostedGroups(UUID metaGroupId, ChunkService chunks, NodeRepairs repairs, LayerReaper reaper) {
+    HostedGroups(
+            UUID metaGroupId,
+            ChunkService chunks,
+            NodeRepairs repairs,
+            LayerReaper reaper,
+            LiveBytes live) {
         this.metaGroupId = metaGroupId;
         this.chunks = chunks;
         this.repairs = repairs;
         this.reaper = reaper;
+        this.live = live;
     }
 
     /** A data dir begins to serve. */
@@ -121,6 +129,7 @@ public final class HostedGroups {
                                     reports.add(
                                             NodeHeartbeat.ReplicaReport.of(dir.id(), log.status())
                                                     .with(repairs.of(dir.id()).damageOf(group))
+                                                    .withLive(live.of(group))
                                                     .withUnmerged(
                                                             log.leads()
                                                                     ? reaper.waitingBytes(group)

@@ -1,22 +1,36 @@
 package io.mirach.server.node;
 
+import io.mirach.admin.DataDirView;
 import io.mirach.admin.NodeInitRequest;
 import io.mirach.admin.NodeView;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
+import io.mirach.model.Pool;
 import io.mirach.model.Replica;
 import io.mirach.model.ReplicaSet;
 import io.mirach.model.StorageNode;
 import io.mirach.server.metadata.NodeCommand;
+import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.ReplicaPlacement;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /** Draws the ids of a new cluster and chooses its groups' members. */
 final class InitPlanner {
+    // They tell no limit, and have 512 MiB of heap whatever their disks.
+    private static final int REPLICAS_OF_OLDER_NODES = 16;
+
     private InitPlanner() {}
 
     /**
@@ -56,12 +70,14 @@ final class InitPlanner {
                                                 metaMembers,
                                                 level),
                                         false)));
-        int groupCount =
-                placementGroups > 0
-                        ? placementGroups
-                        : ReplicaPlacement.defaultGroupCount(nodes.values());
+        Pool pool =
+                Pool.first(
+                        level < ClusterLevel.POOLS
+                                ? Pool.DEFAULT_CLASS
+                                : firstClass(views.values()),
+                        Optional.of(placementGroups).filter(count -> count > 0));
         List<NodeCommand.NewGroup> groups =
-                ReplicaPlacement.place(nodes.values(), groupCount).stream()
+                place(views.values(), nodes, pool, level).stream()
                         .map(
                                 choice ->
                                         new NodeCommand.NewGroup(
@@ -78,7 +94,63 @@ final class InitPlanner {
                 InitPlan.FORMAT,
                 planned,
                 new NodeCommand.FormCluster(
-                        clusterId, metaGroupId, metaReplicas, List.copyOf(nodes.values()), groups));
+                        clusterId,
+                        metaGroupId,
+                        metaReplicas,
+                        List.copyOf(nodes.values()),
+                        groups,
+                        Optional.of(pool).filter(any -> level >= ClusterLevel.POOLS)));
+    }
+
+    /**
+     * That of disks without a class if three nodes have such, else the one that most nodes have.
+     */
+    private static String firstClass(Collection<NodeView> views) {
+        Map<String, Long> nodes =
+                views.stream()
+                        .flatMap(
+                                view ->
+                                        view.dataDirs().stream()
+                                                .map(DataDirView::deviceClass)
+                                                .distinct())
+                        .collect(
+                                Collectors.groupingBy(
+                                        name -> name, TreeMap::new, Collectors.counting()));
+        return nodes.getOrDefault(Pool.DEFAULT_CLASS, 0L) >= Pool.DEFAULT_REPLICAS
+                ? Pool.DEFAULT_CLASS
+                : Collections.max(nodes.keySet(), Comparator.comparing(nodes::get));
+    }
+
+    /**
+     * A number that was asked for is placed whatever the memory, so that a refusal can name the
+     * node.
+     */
+    private static List<ReplicaPlacement.Choice> place(
+            Collection<NodeView> views, Map<String, StorageNode> nodes, Pool pool, int level) {
+        Map<UUID, ClusterSight.Room> rooms = new HashMap<>();
+        Map<String, Integer> maxReplicas = new HashMap<>();
+        for (NodeView view : views) {
+            if (pool.fixedGroups().isEmpty()) {
+                maxReplicas.put(view.name(), view.maxReplicas().orElse(REPLICAS_OF_OLDER_NODES));
+            }
+            for (int i = 0; i < view.dataDirs().size(); i++) {
+                DataDirView dir = view.dataDirs().get(i);
+                long bytes = Math.max(1, dir.capacityBytes());
+                rooms.put(
+                        nodes.get(view.name()).dataDirs().get(i).id(),
+                        new ClusterSight.Room(
+                                0,
+                                bytes,
+                                bytes,
+                                true,
+                                false,
+                                dir.path(),
+                                level < ClusterLevel.POOLS
+                                        ? Pool.DEFAULT_CLASS
+                                        : dir.deviceClass()));
+            }
+        }
+        return ReplicaPlacement.first(nodes.values(), rooms, maxReplicas, pool);
     }
 
     private static NodeInitRequest.MetaMember metaMember(StorageNode node) {

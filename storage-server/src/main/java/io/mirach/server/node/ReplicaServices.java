@@ -5,6 +5,7 @@ import io.mirach.raft.RaftHost;
 import io.mirach.raft.ReadLease;
 import io.mirach.server.chunk.ChunkService;
 import io.mirach.server.chunk.LayerReaper;
+import io.mirach.server.chunk.LiveBytes;
 import io.mirach.server.chunk.PeerRoom;
 import io.mirach.server.cluster.VolumeHeads;
 import io.mirach.server.maintenance.Backfills;
@@ -90,9 +91,14 @@ final class ReplicaServices {
             Deque<Runnable> opened)
             throws IOException {
         LayerReaper reaper = new LayerReaper(chunks, config.replication().mergeBytesPerSecond());
+        LiveBytes live = new LiveBytes(chunks, threads.count);
         HostedGroups hosted =
                 new HostedGroups(
-                        identity.membership().orElseThrow().metaGroupId(), chunks, repairs, reaper);
+                        identity.membership().orElseThrow().metaGroupId(),
+                        chunks,
+                        repairs,
+                        reaper,
+                        live);
         DirKeeper keeper =
                 new DirKeeper(
                         identity,
@@ -123,6 +129,7 @@ final class ReplicaServices {
         opened.push(reaper::close);
         keeper.start();
         reaper.start();
+        live.start();
         this.groups = Optional.of(hosted);
         return keeper;
     }

@@ -2,6 +2,7 @@ package io.mirach.server.placement;
 
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Proofs;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -77,9 +78,19 @@ public record ClusterSight(
             long capacityBytes,
             boolean ample,
             boolean low,
-            String fileSystem) {
+            String fileSystem,
+            String deviceClass) {
         private static final int PLACED_BELOW_PERCENT = 85;
         private static final int GIVEN_UP_AT_PERCENT = 90;
+
+        /** The part of it that new data may be planned for. */
+        public double free() {
+            return ample
+                    ? (double) availableBytes / Math.max(1, capacityBytes)
+                            - 1
+                            + PLACED_BELOW_PERCENT / 100.0
+                    : 0;
+        }
 
         boolean takes(long bytes) {
             return ample && staysBelow(PLACED_BELOW_PERCENT, bytes);
@@ -98,7 +109,7 @@ public record ClusterSight(
 
     /** Whether a group's members are those of the map, up, current and sound, and none changes. */
     public boolean isWhole(PlacementGroup group) {
-        return GroupInSight.of(group, this).isWhole();
+        return GroupInSight.isWhole(group.replicaSet(), leaderOf(group), Proofs.of(group));
     }
 
     Optional<LeaderView> leaderOf(PlacementGroup group) {

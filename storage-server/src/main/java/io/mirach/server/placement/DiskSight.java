@@ -11,21 +11,25 @@ import java.util.UUID;
  * @param lost those of them that have failed, or have stayed out for too long
  * @param maxReplicas of placement groups, by node; none from older releases
  * @param leastBytes by Raft group: what a copy had taken when it was given up for lack of space
- * @param movesWithinNodes whether nodes can hold two replicas of a group, and receive a copy on
- *     each disk
+ * @param liveBytes by Raft group: what it stores, once that is counted
+ * @param atLevel4 whether all nodes count that, can hold two replicas of a group, and receive a
+ *     copy on each disk
  */
 public record DiskSight(
         Set<UUID> out,
         Set<UUID> lost,
         Map<String, Integer> maxReplicas,
         Map<UUID, Long> leastBytes,
-        boolean movesWithinNodes) {
-    static final DiskSight NONE = new DiskSight(Set.of(), Set.of(), Map.of(), Map.of(), false);
+        Map<UUID, Long> liveBytes,
+        boolean atLevel4) {
+    static final DiskSight NONE =
+            new DiskSight(Set.of(), Set.of(), Map.of(), Map.of(), Map.of(), false);
 
     public DiskSight {
         out = Set.copyOf(out);
         lost = Set.copyOf(lost);
         maxReplicas = Map.copyOf(maxReplicas);
         leastBytes = Map.copyOf(leastBytes);
+        liveBytes = Map.copyOf(liveBytes);
     }
 }

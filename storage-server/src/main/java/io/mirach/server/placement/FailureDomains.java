@@ -1,27 +1,62 @@
 package io.mirach.server.placement;
 
+import io.mirach.model.Pool;
 import io.mirach.model.StorageNode;
-import java.util.Collection;
+import java.util.List;
 
-/** How much nodes share with one another. Pure. */
+/** The rules for which nodes may hold a group's replicas together. Pure. */
 final class FailureDomains {
+    /** The cost of a place that the pool forbids. */
+    static final int FORBIDDEN = 1_000_000;
+
+    // Each weighs more than any number of the next.
+    private static final int SHARED_ZONE = 100;
+    private static final int NONE_IN_LEADING_ZONE = 10;
+    private static final int SHARED_RACK = 1;
+
     private FailureDomains() {}
 
-    /**
-     * What a node shares with others; a shared zone weighs more than any number of racks. What is
-     * not known counts as shared: a node that does not say where it stands is no reason to move.
-     */
-    static int conflicts(StorageNode node, Collection<StorageNode> others) {
-        int conflicts = 0;
+    /** How bad a node's zone and rack are for a replica beside the others of its group. */
+    static int cost(Pool pool, StorageNode node, List<StorageNode> others) {
+        int zones = 0;
+        int racks = 0;
+        boolean led = mayLead(pool, node);
         for (StorageNode other : others) {
-            boolean sameZone = mayBeSame(node.zone(), other.zone());
-            boolean sameRack = sameZone && mayBeSame(node.rack(), other.rack());
-            conflicts += (sameZone ? 100 : 0) + (sameRack ? 1 : 0);
+            zones += share(Pool.Domain.ZONE, node, other) ? 1 : 0;
+            racks += share(Pool.Domain.RACK, node, other) ? 1 : 0;
+            led |= mayLead(pool, other);
         }
-        return conflicts;
+        boolean forbidden =
+                switch (pool.domain()) {
+                    case NODE -> false;
+                    case RACK -> node.rack().isEmpty() || racks >= pool.mostPerDomain();
+                    case ZONE -> node.zone().isEmpty() || zones >= pool.mostPerDomain();
+                };
+        return forbidden
+                ? FORBIDDEN
+                : zones * SHARED_ZONE + racks * SHARED_RACK + (led ? 0 : NONE_IN_LEADING_ZONE);
     }
 
+    static boolean mayLead(Pool pool, StorageNode node) {
+        return pool.leadingZone().isEmpty() || pool.leadingZone().get().equals(node.zone());
+    }
+
+    /**
+     * What is not known counts as shared: a node that does not say where it stands is no reason to
+     * move.
+     */
+    static boolean share(Pool.Domain domain, StorageNode one, StorageNode other) {
+        return switch (domain) {
+            case NODE -> one.name().equals(other.name());
+            case RACK -> mayBeSame(one.zone(), other.zone()) && mayBeSame(one.rack(), other.rack());
+            case ZONE -> mayBeSame(one.zone(), other.zone());
+        };
+    }
+
+    // Hashes are cached, and a plan compares a million names.
     private static boolean mayBeSame(String one, String other) {
-        return one.isEmpty() || other.isEmpty() || one.equals(other);
+        return one.isEmpty()
+                || other.isEmpty()
+                || (one.hashCode() == other.hashCode() && one.equals(other));
     }
 }

@@ -3,9 +3,11 @@ package io.mirach.server.placement;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Pool;
 import io.mirach.model.Replica;
 import io.mirach.model.ReplicaMove;
 import io.mirach.model.StorageNode;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -13,7 +15,11 @@ import java.util.UUID;
 public sealed interface GroupStep extends Step {
     /** Takes steps of this kind; one method for each. */
     interface Taker<T> {
+        T addGroups(AddGroups step);
+
         T createGroup(CreateGroup step);
+
+        T resizeMetaGroup(ResizeMetaGroup step);
 
         T moveLeader(MoveLeader step);
 
@@ -43,6 +49,29 @@ public sealed interface GroupStep extends Step {
     @Override
     default <T> T takenBy(VolumeStep.Taker<T> volumes, GroupStep.Taker<T> groups) {
         return takenBy(groups);
+    }
+
+    /**
+     * Log that there are to be more groups.
+     *
+     * @param existing how many the cluster has
+     */
+    record AddGroups(Pool pool, int existing, List<ReplicaPlacement.Choice> groups)
+            implements GroupStep {
+        @Override
+        public <T> T takenBy(Taker<T> taker) {
+            return taker.addGroups(this);
+        }
+
+        @Override
+        public String key() {
+            return "add " + groups.size() + " placement groups to pool " + pool.name();
+        }
+
+        @Override
+        public String subject() {
+            return "new groups";
+        }
     }
 
     /** Create every member's replica, then log that the group is active. */
@@ -159,6 +188,19 @@ public sealed interface GroupStep extends Step {
         @Override
         public String key() {
             return "dismiss " + group.name() + " in " + dataDir;
+        }
+    }
+
+    /** Log that the meta group is to have more members, or fewer. */
+    record ResizeMetaGroup(Group group, long version, List<Replica> replicas) implements OfMembers {
+        @Override
+        public <T> T takenBy(Taker<T> taker) {
+            return taker.resizeMetaGroup(this);
+        }
+
+        @Override
+        public String key() {
+            return "give the meta group " + replicas.size() + " members";
         }
     }
 

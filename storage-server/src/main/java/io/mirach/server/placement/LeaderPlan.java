@@ -6,16 +6,13 @@ import io.mirach.model.PlacementGroup;
 import io.mirach.model.Replica;
 import io.mirach.model.StorageNode;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
 /**
  * Who should lead: the preferred leader, unless its node is to be left alone, its disk is slow, or
- * it is unproven; and the preferred leaders spread evenly over the nodes. One change at a time:
- * each stops its group for a moment. Pure.
+ * it is unproven. One change at a time: each stops its group for a moment. Pure.
  */
 final class LeaderPlan {
     // A leader on a node that is to be left alone need not rest first; but a hand-over takes a
@@ -26,23 +23,25 @@ final class LeaderPlan {
     private final ClusterSight sight;
     private final List<GroupInSight> groups;
 
-    private LeaderPlan(ClusterImage image, ClusterSight sight) {
+    private LeaderPlan(ClusterImage image, ClusterSight sight, List<GroupInSight> groups) {
         this.image = image;
         this.sight = sight;
-        this.groups = GroupInSight.all(image, sight);
+        this.groups = groups;
     }
 
-    static Optional<Step> next(ClusterImage image, ClusterSight sight) {
-        LeaderPlan plan = new LeaderPlan(image, sight);
-        return plan.groups.stream()
+    static Optional<Step> next(ClusterImage image, ClusterSight sight, List<GroupInSight> groups) {
+        LeaderPlan plan = new LeaderPlan(image, sight, groups);
+        return groups.stream()
                 .flatMap(group -> group.known().flatMap(view -> plan.move(group, view)).stream())
-                .findFirst()
-                .or(plan::preference);
+                .findFirst();
     }
 
     private Optional<Step> move(GroupInSight group, LeaderView view) {
         boolean leaderStays = mayLead(group, view, view.leader());
-        Optional<UUID> preferred = preferredLeader(group).filter(dir -> mayLead(group, view, dir));
+        Optional<UUID> preferred =
+                preferredLeader(group)
+                        .filter(dir -> mayLead(group, view, dir))
+                        .or(() -> inLeadingZone(group, view));
         boolean due =
                 leaderStays
                         ? view.stableMs() >= PlacementDriver.LEADER_REST_MS
@@ -68,6 +67,26 @@ final class LeaderPlan {
         }
         return to.filter(dir -> !dir.equals(view.leader()))
                 .map(dir -> new GroupStep.MoveLeader(group.group(), view.leader(), dir));
+    }
+
+    /** The leader itself, if it will do. */
+    private Optional<UUID> inLeadingZone(GroupInSight group, LeaderView view) {
+        return group.pool()
+                .leadingZone()
+                .flatMap(
+                        zone ->
+                                group.replicaSet().replicas().stream()
+                                        .filter(
+                                                replica ->
+                                                        image.nodes()
+                                                                .get(replica.node())
+                                                                .zone()
+                                                                .equals(zone))
+                                        .map(Replica::dataDir)
+                                        .filter(dir -> mayLead(group, view, dir))
+                                        .min(
+                                                Comparator.comparing(
+                                                        dir -> !dir.equals(view.leader()))));
     }
 
     private Optional<UUID> preferredLeader(GroupInSight group) {
@@ -98,46 +117,5 @@ final class LeaderPlan {
                 groups.stream()
                         .filter(g -> g.leader().filter(v -> v.leader().equals(dir)).isPresent())
                         .count();
-    }
-
-    /** From the node that is preferred most to the one that is preferred least. */
-    private Optional<Step> preference() {
-        if (!groups.stream().allMatch(GroupInSight::isWhole)) {
-            return Optional.empty();
-        }
-        Map<String, Integer> preferred = new HashMap<>();
-        for (PlacementGroup group : image.placementGroups().values()) {
-            nodeOf(group, group.preferredLeader())
-                    .ifPresent(node -> preferred.merge(node, 1, Integer::sum));
-        }
-        record Shift(int gain, PlacementGroup group, UUID to) {}
-        return image.placementGroups().values().stream()
-                .sorted(Comparator.comparing(PlacementGroup::id))
-                .flatMap(
-                        group ->
-                                group.replicaSet().replicas().stream()
-                                        .filter(r -> takesLeaders(image.nodes().get(r.node())))
-                                        .map(
-                                                r ->
-                                                        new Shift(
-                                                                gain(group, r, preferred),
-                                                                group,
-                                                                r.dataDir())))
-                .filter(shift -> shift.gain() >= 2)
-                .max(Comparator.comparingInt(Shift::gain))
-                .map(shift -> new GroupStep.PreferLeader(shift.group().id(), shift.to()));
-    }
-
-    private static int gain(PlacementGroup group, Replica to, Map<String, Integer> preferred) {
-        int from =
-                nodeOf(group, group.preferredLeader())
-                        .map(node -> preferred.getOrDefault(node, 0))
-                        // No member at all: whoever it is, is better.
-                        .orElse(Integer.MAX_VALUE / 2);
-        return from - preferred.getOrDefault(to.node(), 0);
-    }
-
-    private static Optional<String> nodeOf(PlacementGroup group, UUID dir) {
-        return group.replicaSet().ofDataDir(dir).map(Replica::node);
     }
 }

@@ -2,136 +2,274 @@ package io.mirach.server.placement;
 
 import io.mirach.model.ClusterImage;
 import io.mirach.model.DataDir;
-import io.mirach.model.PlacementGroup;
+import io.mirach.model.Pool;
 import io.mirach.model.Replica;
 import io.mirach.model.ReplicaMove;
 import io.mirach.model.StorageNode;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
 import java.util.UUID;
-import java.util.stream.Stream;
+import java.util.stream.Collectors;
 
 /**
  * What nodes and data dirs hold, moves taken as done, and what more fits on them. The meta group
- * weighs nothing.
+ * weighs nothing. Confined to one plan.
  */
 final class Load {
-    private final ClusterSight sight;
-    private final Map<String, List<Replica>> places = new HashMap<>();
-    private final Map<String, Integer> ofNode = new HashMap<>();
-    private final Map<UUID, Integer> ofDir = new HashMap<>();
-    // Before the moves.
-    private final Map<UUID, Integer> membersOfDir = new HashMap<>();
-    // What takes memory: both ends of a move, and nothing of a disk that is lost.
-    private final Map<String, Integer> openOnNode = new HashMap<>();
-    // By file system.
-    private final Map<String, Long> bytesOnTheirWay = new HashMap<>();
+    /**
+     * A group with less counts as empty: the first writes to a new cluster are no reason to move.
+     */
+    static final long EMPTY_BYTES = 8 << 20;
 
-    Load(ClusterImage image, ClusterSight sight, List<GroupInSight> groups) {
+    /** A node that takes replicas. */
+    static final class Host {
+        final StorageNode node;
+        final int index;
+        final int maxReplicas;
+        // What takes memory: both ends of a move, and nothing of a disk that is lost.
+        int open;
+
+        private Host(StorageNode node, int index, int maxReplicas) {
+            this.node = node;
+            this.index = index;
+            this.maxReplicas = maxReplicas;
+        }
+    }
+
+    /** What data dirs share. */
+    private static final class FileSystem {
+        int dirs;
+        long bytesOnTheirWay;
+    }
+
+    /** A data dir of a host that serves, and is not being emptied. */
+    static final class Dir {
+        final Replica place;
+        final Host host;
+        final int index;
+        final ClusterSight.Room room;
+        final List<Weighed> groups = new ArrayList<>();
+        long weight;
+        // Without the groups that weigh more than they hold.
+        long heavyWeight;
+        private final FileSystem fileSystem;
+
+        private Dir(
+                Replica place,
+                Host host,
+                int index,
+                ClusterSight.Room room,
+                FileSystem fileSystem) {
+            this.place = place;
+            this.host = host;
+            this.index = index;
+            this.room = room;
+            this.fileSystem = fileSystem;
+        }
+
+        double capacity() {
+            return Math.max(1.0, (double) room.capacityBytes() / fileSystem.dirs);
+        }
+
+        boolean isOf(Pool pool) {
+            return room.deviceClass().equals(pool.deviceClass());
+        }
+
+        boolean hasSpace(Weighed group) {
+            return group.seen.isMeta()
+                    ? room.ample()
+                    : room.takes(group.space + fileSystem.bytesOnTheirWay);
+        }
+    }
+
+    /** A group, and where its replicas will be. */
+    static final class Weighed {
+        final GroupInSight seen;
+        final List<Replica> replicas;
+        boolean counted = true;
+        long bytes;
+        long weight;
+        // What a copy needs on a disk.
+        private long space;
+
+        private Weighed(GroupInSight seen) {
+            this.seen = seen;
+            this.replicas = new ArrayList<>(seen.replicaSet().replicas());
+        }
+
+        boolean isHeavy() {
+            return bytes >= weight;
+        }
+    }
+
+    final ClusterImage image;
+    final ClusterSight sight;
+
+    /** The meta group first. Those that nobody leads are among them. */
+    final List<Weighed> groups = new ArrayList<>();
+
+    private final Map<String, Host> hosts = new HashMap<>();
+    private final Map<UUID, Dir> dirs = new LinkedHashMap<>();
+    private final Map<String, List<Dir>> ofClass = new TreeMap<>();
+
+    Load(ClusterImage image, ClusterSight sight, List<GroupInSight> all) {
+        this.image = image;
         this.sight = sight;
-        for (PlacementGroup group : image.placementGroups().values()) {
-            for (Replica member : group.replicaSet().replicas()) {
-                UUID dir = member.dataDir();
-                count(member, 1);
-                membersOfDir.merge(dir, 1, Integer::sum);
-                if (image.nodeOfDataDir(dir).isPresent() && !sight.disks().lost().contains(dir)) {
-                    openOnNode.merge(member.node(), 1, Integer::sum);
-                }
+        image.nodes().values().stream()
+                .filter(
+                        node ->
+                                node.duty().takesReplicas(sight.nowMs())
+                                        && sight.up().contains(node.name()))
+                .sorted(Comparator.comparing(StorageNode::name))
+                .forEach(this::add);
+        all.forEach(group -> groups.add(new Weighed(group)));
+        weigh(groups.subList(1, groups.size()));
+        for (Weighed group : groups) {
+            group.replicas.forEach(member -> arrive(group, member));
+            group.seen.replicaSet().move().ifPresent(move -> begin(group, move));
+        }
+    }
+
+    private void add(StorageNode node) {
+        Host host =
+                new Host(
+                        node,
+                        hosts.size(),
+                        sight.disks().maxReplicas().getOrDefault(node.name(), Integer.MAX_VALUE));
+        hosts.put(node.name(), host);
+        Map<String, FileSystem> fileSystems = new HashMap<>();
+        for (DataDir each : node.dataDirs()) {
+            ClusterSight.Room room = sight.rooms().get(each.id());
+            if (room != null && !node.duty().drains(each.id())) {
+                FileSystem shared =
+                        fileSystems.computeIfAbsent(room.fileSystem(), name -> new FileSystem());
+                shared.dirs++;
+                Dir dir =
+                        new Dir(
+                                new Replica(node.name(), each.id()),
+                                host,
+                                dirs.size(),
+                                room,
+                                shared);
+                dirs.put(each.id(), dir);
+                ofClass.computeIfAbsent(room.deviceClass(), name -> new ArrayList<>()).add(dir);
             }
         }
-        groups.forEach(group -> group.replicaSet().move().ifPresent(move -> add(group, move)));
     }
 
-    void add(GroupInSight group, ReplicaMove move) {
-        if (group.group().placementGroup().isEmpty()) {
+    /** At least a quarter of the mean of its class, so that empty groups spread too. */
+    private void weigh(List<Weighed> placementGroups) {
+        Map<UUID, Integer> members = new HashMap<>();
+        placementGroups.forEach(
+                group ->
+                        group.replicas.forEach(
+                                member -> members.merge(member.dataDir(), 1, Integer::sum)));
+        for (Weighed group : placementGroups) {
+            UUID id = group.seen.group().raftGroupId();
+            Long bytes = sight.disks().liveBytes().get(id);
+            group.counted = bytes != null || !sight.disks().atLevel4();
+            group.bytes = bytes != null ? bytes : group.seen.isNew() ? 0 : estimate(group, members);
+            group.space = Math.max(group.bytes, sight.disks().leastBytes().getOrDefault(id, 0L));
+        }
+        Map<String, Double> means =
+                placementGroups.stream()
+                        .collect(
+                                Collectors.groupingBy(
+                                        group -> group.seen.pool().deviceClass(),
+                                        Collectors.averagingLong(group -> group.bytes)));
+        for (Weighed group : placementGroups) {
+            if (!sight.disks().atLevel4()) {
+                // Older nodes count nothing, and estimates change with each move.
+                group.bytes = 0;
+            }
+            long least =
+                    Math.max(EMPTY_BYTES, (long) (means.get(group.seen.pool().deviceClass()) / 4));
+            group.weight = Math.max(group.bytes, least);
+        }
+    }
+
+    /** What a replica takes on the disks of the group's members, on average. */
+    private long estimate(Weighed group, Map<UUID, Integer> members) {
+        return (long)
+                group.replicas.stream()
+                        .map(Replica::dataDir)
+                        .filter(sight.rooms()::containsKey)
+                        .mapToLong(dir -> sight.rooms().get(dir).usedBytes() / members.get(dir))
+                        .average()
+                        .orElse(0);
+    }
+
+    /** The old replica keeps its memory and its space for the time being. */
+    void begin(Weighed group, ReplicaMove move) {
+        group.replicas.replaceAll(member -> member.equals(move.from()) ? move.to() : member);
+        dir(move.from())
+                .filter(from -> from.groups.remove(group))
+                .ifPresent(from -> count(from, group, -1));
+        arrive(group, move.to());
+        dir(move.to()).ifPresent(to -> to.fileSystem.bytesOnTheirWay += group.space);
+    }
+
+    private void arrive(Weighed group, Replica at) {
+        if (group.seen.isMeta()) {
             return;
         }
-        count(move.from(), -1);
-        count(move.to(), 1);
-        openOnNode.merge(move.to().node(), 1, Integer::sum);
-        ClusterSight.Room room = sight.rooms().get(move.to().dataDir());
-        if (room != null) {
-            bytesOnTheirWay.merge(room.fileSystem(), bytes(group), Long::sum);
+        Host host = hosts.get(at.node());
+        if (host != null && takesMemory(at)) {
+            host.open++;
+        }
+        Dir dir = dirs.get(at.dataDir());
+        if (dir != null) {
+            dir.groups.add(group);
+            count(dir, group, 1);
         }
     }
 
-    private void count(Replica replica, int more) {
-        ofNode.merge(replica.node(), more, Integer::sum);
-        ofDir.merge(replica.dataDir(), more, Integer::sum);
+    private static void count(Dir dir, Weighed group, int sign) {
+        dir.weight += sign * group.weight;
+        dir.heavyWeight += group.isHeavy() ? sign * group.weight : 0;
     }
 
-    /** A node's data dirs that serve, and are not being emptied. */
-    List<Replica> places(StorageNode node) {
-        return places.computeIfAbsent(
-                node.name(),
-                name ->
-                        node.dataDirs().stream()
-                                .map(DataDir::id)
-                                .filter(
-                                        dir ->
-                                                sight.rooms().containsKey(dir)
-                                                        && !node.duty().drains(dir))
-                                .map(dir -> new Replica(name, dir))
-                                .toList());
-    }
-
-    /** Replicas per data dir, if the node had {@code more} of them. */
-    double fill(StorageNode node, int more) {
-        return (double) (ofNode.getOrDefault(node.name(), 0) + more)
-                / Math.max(1, places(node).size());
-    }
-
-    double fill(StorageNode node) {
-        return fill(node, 0);
-    }
-
-    int replicasAt(Replica place) {
-        return ofDir.getOrDefault(place.dataDir(), 0);
+    private boolean takesMemory(Replica at) {
+        return image.nodeOfDataDir(at.dataDir()).isPresent()
+                && !sight.disks().lost().contains(at.dataDir());
     }
 
     /**
      * A move within a node may take it one beyond its limit: else a full node could drain no disk.
      */
-    boolean hasMemory(StorageNode node, GroupInSight group, Replica from) {
-        boolean frees =
-                node.dataDir(from.dataDir()).isPresent()
-                        && !sight.disks().lost().contains(from.dataDir());
-        return group.group().placementGroup().isEmpty()
-                || openOnNode.getOrDefault(node.name(), 0) - (frees ? 1 : 0)
-                        < sight.disks().maxReplicas().getOrDefault(node.name(), Integer.MAX_VALUE);
+    boolean hasMemory(Host host, Weighed group, Replica from) {
+        return group.seen.isMeta()
+                || host.open < host.maxReplicas
+                || (host.open == host.maxReplicas
+                        && from.node().equals(host.node.name())
+                        && takesMemory(from));
     }
 
-    /** Those of a node's {@link #places} that have the space for a replica of the group. */
-    Stream<Replica> placesWithSpace(StorageNode node, GroupInSight group) {
-        long bytes = bytes(group);
-        return places(node).stream()
-                .filter(
-                        place -> {
-                            ClusterSight.Room room = sight.rooms().get(place.dataDir());
-                            return group.group().placementGroup().isEmpty()
-                                    ? room.ample()
-                                    : room.takes(
-                                            bytes
-                                                    + bytesOnTheirWay.getOrDefault(
-                                                            room.fileSystem(), 0L));
-                        });
+    Optional<Dir> dir(Replica place) {
+        return Optional.ofNullable(dirs.get(place.dataDir()));
     }
 
-    /** An estimate: what a replica takes on the disks of the group's members, on average. */
-    private long bytes(GroupInSight group) {
-        double mean =
-                group.replicaSet().replicas().stream()
-                        .map(Replica::dataDir)
-                        .filter(sight.rooms()::containsKey)
-                        .mapToLong(
-                                dir ->
-                                        sight.rooms().get(dir).usedBytes()
-                                                / membersOfDir.getOrDefault(dir, 1))
-                        .average()
-                        .orElse(0);
-        return Math.max(
-                (long) mean,
-                sight.disks().leastBytes().getOrDefault(group.group().raftGroupId(), 0L));
+    Collection<List<Dir>> classes() {
+        return ofClass.values();
+    }
+
+    List<Dir> dirsOf(Pool pool) {
+        return ofClass.getOrDefault(pool.deviceClass(), List.of());
+    }
+
+    /** The meta group may lie on any class. */
+    Collection<Dir> dirsFor(Weighed group) {
+        return group.seen.isMeta() ? dirs.values() : dirsOf(group.seen.pool());
+    }
+
+    int hostCount() {
+        return hosts.size();
     }
 }

@@ -20,12 +20,15 @@ import java.util.UUID;
 final class MemberPlan {
     private MemberPlan() {}
 
-    static List<Step> steps(ClusterImage image, ClusterSight sight) {
+    static List<Step> steps(ClusterImage image, ClusterSight sight, List<GroupInSight> groups) {
         List<Step> steps = new ArrayList<>();
         Map<UUID, GroupInSight> byRaftId = new HashMap<>();
-        for (GroupInSight group : GroupInSight.all(image, sight)) {
+        for (GroupInSight group : groups) {
             byRaftId.put(group.group().raftGroupId(), group);
-            group.known().flatMap(view -> step(group, view)).ifPresent(steps::add);
+            group.known()
+                    .filter(any -> !group.isWhole())
+                    .flatMap(view -> step(image, group, view))
+                    .ifPresent(steps::add);
         }
         for (ClusterSight.Held held : sight.held()) {
             // What the map does not know at all is left alone: it may be somebody's only copy.
@@ -36,9 +39,13 @@ final class MemberPlan {
         return steps;
     }
 
-    private static Optional<Step> step(GroupInSight group, LeaderView view) {
+    private static Optional<Step> step(ClusterImage image, GroupInSight group, LeaderView view) {
         return repair(group, view)
-                .or(() -> group.replicaSet().move().flatMap(move -> advance(group, view, move)))
+                .or(
+                        () ->
+                                group.replicaSet()
+                                        .move()
+                                        .flatMap(move -> advance(image, group, view, move)))
                 .or(() -> dismissal(group, view));
     }
 
@@ -105,7 +112,8 @@ final class MemberPlan {
                 && view.members().isSound(dir);
     }
 
-    private static Optional<Step> advance(GroupInSight group, LeaderView view, ReplicaMove move) {
+    private static Optional<Step> advance(
+            ClusterImage image, GroupInSight group, LeaderView view, ReplicaMove move) {
         LeaderView.Members members = view.members();
         UUID from = move.from().dataDir();
         UUID to = move.to().dataDir();
@@ -121,7 +129,8 @@ final class MemberPlan {
             return follow(group, view, to);
         }
         boolean early = group.proofs().unproven(to);
-        if ((early && !isMissing(view, move)) || WithinNode.waits(group, view, move, canGo)) {
+        if ((early && !isMissing(view, move))
+                || WithinDomain.waits(image, group, view, move, canGo)) {
             return Optional.empty();
         }
         return canGo && view.leader().equals(from)

@@ -3,12 +3,14 @@ package io.mirach.server.placement;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.NodeDuty;
 import io.mirach.model.PlacementGroup;
+import io.mirach.model.Pool;
 import io.mirach.model.StorageNode;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.stream.Collectors;
 
 /**
  * Says what is to be done next for nodes and groups, from the map and what is seen of the groups.
@@ -22,7 +24,24 @@ public final class PlacementDriver {
 
     /** The data dirs with a replica that has to leave and finds no place, each with the reason. */
     public static Map<UUID, String> stuck(ClusterImage image, ClusterSight sight) {
-        return MovePlan.stuck(image, sight);
+        return prospect(image, sight).stuck().stream()
+                .collect(
+                        Collectors.toMap(
+                                each -> each.replica().dataDir(),
+                                Prospect.Finding::why,
+                                (one, other) -> other));
+    }
+
+    /** Takes as long as a plan. */
+    public static Prospect prospect(ClusterImage image, ClusterSight sight) {
+        return new MovePlan(new Load(image, sight, GroupInSight.every(image, sight))).prospect();
+    }
+
+    /** Whether a group of such a pool would find a place now. */
+    public static boolean canPlace(ClusterImage image, ClusterSight sight, Pool pool) {
+        return !new ReplicaPlacement(new Load(image, sight, GroupInSight.every(image, sight)))
+                .place(pool, 1)
+                .isEmpty();
     }
 
     /** Steps that may be taken in any order and at the same time. */
@@ -40,9 +59,16 @@ public final class PlacementDriver {
                 .map(GroupStep.CreateGroup::new)
                 .forEach(steps::add);
         steps.addAll(RecoveryPlan.steps(image, sight));
-        steps.addAll(MovePlan.steps(image, sight));
-        steps.addAll(MemberPlan.steps(image, sight));
-        LeaderPlan.next(image, sight).ifPresent(steps::add);
+        List<GroupInSight> groups = GroupInSight.every(image, sight);
+        Load load = new Load(image, sight, groups);
+        if (sight.disks().atLevel4()) {
+            MetaPlan.next(load).ifPresent(steps::add);
+            GrowthPlan.next(load).ifPresent(steps::add);
+        }
+        steps.addAll(new MovePlan(load).steps());
+        steps.addAll(MemberPlan.steps(image, sight, groups));
+        LeaderPlan.next(image, sight, groups)
+                .ifPresentOrElse(steps::add, () -> steps.addAll(LeaderShares.steps(load)));
         return steps;
     }
 }

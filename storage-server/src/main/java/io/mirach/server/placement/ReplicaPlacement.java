@@ -1,28 +1,34 @@
 package io.mirach.server.placement;
 
-import io.mirach.model.DataDir;
+import io.mirach.model.ClusterImage;
+import io.mirach.model.Pool;
 import io.mirach.model.Replica;
+import io.mirach.model.ReplicaSet;
 import io.mirach.model.StorageNode;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.server.placement.Load.Dir;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
- * Chooses data dirs for replicas: three nodes in different zones where there are enough zones, else
- * in different racks, always on different nodes; even over data dirs, and leaders too. Pure: the
- * same nodes give the same choice.
+ * Chooses data dirs for new groups: in different zones where there are enough zones, else in
+ * different racks, always on different nodes; on the dirs with the fewest replicas for their size.
+ * The same cluster gives the same choice. Confined to one plan.
  */
 public final class ReplicaPlacement {
-    public static final int REPLICAS = 3;
-
     /** Where one placement group goes, and who should lead it. */
     public record Choice(List<Replica> replicas, UUID preferredLeader) {
         public Choice {
@@ -30,102 +36,172 @@ public final class ReplicaPlacement {
         }
     }
 
-    private final List<StorageNode> nodes;
-    private final Map<UUID, Integer> replicasOfDir = new HashMap<>();
-    private final Map<UUID, Integer> leadersOfDir = new HashMap<>();
-    private final Map<String, Integer> replicasOfNode = new HashMap<>();
-    private final Map<String, Integer> leadersOfNode = new HashMap<>();
+    private final Load load;
+    private final Map<Dir, Integer> addedToDir = new HashMap<>();
+    private final Map<Dir, Integer> leadersOfDir = new HashMap<>();
+    private final Map<Load.Host, Integer> addedToNode = new HashMap<>();
+    private final Map<Load.Host, Integer> leadersOfNode = new HashMap<>();
+    private final Map<List<Load.Host>, Integer> together = new HashMap<>();
 
-    private ReplicaPlacement(Collection<StorageNode> nodes) {
-        this.nodes = nodes.stream().sorted(Comparator.comparing(StorageNode::name)).toList();
+    ReplicaPlacement(Load load) {
+        this.load = load;
     }
 
-    /** One per data dir, three at least: enough to spread leaders, few enough to batch well. */
-    public static int defaultGroupCount(Collection<StorageNode> nodes) {
-        return Math.max(REPLICAS, nodes.stream().mapToInt(n -> n.dataDirs().size()).sum());
-    }
-
-    /** Places {@code groupCount} new groups; NOT_ENOUGH_NODES with fewer than three nodes. */
-    public static List<Choice> place(Collection<StorageNode> nodes, int groupCount) {
-        if (nodes.size() < REPLICAS) {
+    /**
+     * The groups of a new cluster; NOT_ENOUGH_NODES if there can be none.
+     *
+     * @param maxReplicas by node
+     */
+    public static List<Choice> first(
+            Collection<StorageNode> nodes,
+            Map<UUID, ClusterSight.Room> rooms,
+            Map<String, Integer> maxReplicas,
+            Pool pool) {
+        Map<String, StorageNode> byName =
+                nodes.stream().collect(Collectors.toMap(StorageNode::name, node -> node));
+        UUID none = new UUID(0, 0);
+        ClusterImage image =
+                new ClusterImage(
+                        0,
+                        none,
+                        none,
+                        new ReplicaSet(0, List.of()),
+                        byName,
+                        Map.of(),
+                        Map.of(),
+                        Map.of(),
+                        Map.of());
+        ClusterSight sight =
+                new ClusterSight(
+                        Map.of(),
+                        Optional.empty(),
+                        byName.keySet(),
+                        Set.of(),
+                        Set.of(),
+                        List.of(),
+                        rooms,
+                        Set.of(),
+                        new DiskSight(Set.of(), Set.of(), maxReplicas, Map.of(), Map.of(), true),
+                        0);
+        Load load = new Load(image, sight, GroupInSight.every(image, sight));
+        List<Choice> choices =
+                new ReplicaPlacement(load)
+                        .place(
+                                pool,
+                                pool.fixedGroups()
+                                        .orElse(
+                                                GrowthPlan.REPLICAS_PER_DIR
+                                                        * load.dirsOf(pool).size()
+                                                        / pool.replicas()));
+        if (choices.isEmpty()) {
             throw new MirachException(
                     ErrorCode.NOT_ENOUGH_NODES,
-                    "three replicas need three nodes, and there are " + nodes.size());
-        }
-        ReplicaPlacement placement = new ReplicaPlacement(nodes);
-        List<Choice> choices = new ArrayList<>();
-        for (int i = 0; i < groupCount; i++) {
-            choices.add(placement.next());
+                    "three replicas need three nodes with disks of one class, and there are "
+                            + load.dirsOf(pool).stream().map(dir -> dir.host).distinct().count());
         }
         return choices;
     }
 
     /**
-     * The members of the meta group: five of five nodes or more, else three, {@code first} among
-     * them; the first data dir of each.
+     * The members of the first meta group: five of five nodes or more, else three, {@code first}
+     * among them.
      */
     public static List<StorageNode> metaMembers(Collection<StorageNode> nodes, String first) {
-        ReplicaPlacement placement = new ReplicaPlacement(nodes);
-        int count = nodes.size() >= 5 ? 5 : REPLICAS;
-        List<StorageNode> chosen = new ArrayList<>();
-        placement.nodes.stream().filter(n -> n.name().equals(first)).forEach(chosen::add);
-        while (chosen.size() < count) {
-            chosen.add(placement.nextNode(chosen));
-        }
-        return List.copyOf(chosen);
+        return MetaPlan.completed(
+                nodes.stream().filter(node -> node.name().equals(first)).toList(),
+                nodes,
+                nodes.size() >= MetaPlan.LARGE ? MetaPlan.LARGE : MetaPlan.SMALL);
     }
 
-    private Choice next() {
-        List<StorageNode> chosen = new ArrayList<>();
-        while (chosen.size() < REPLICAS) {
-            chosen.add(nextNode(chosen));
-        }
-        List<Replica> replicas = new ArrayList<>();
-        for (StorageNode node : chosen) {
-            DataDir dir =
-                    node.dataDirs().stream()
-                            .min(Comparator.comparingInt(d -> count(replicasOfDir, d.id())))
-                            .orElseThrow();
-            replicas.add(new Replica(node.name(), dir.id()));
-            replicasOfDir.merge(dir.id(), 1, Integer::sum);
-            replicasOfNode.merge(node.name(), 1, Integer::sum);
-        }
-        Replica leader =
-                replicas.stream()
-                        .min(
-                                Comparator.<Replica>comparingInt(
-                                                r -> count(leadersOfNode, r.node()))
-                                        .thenComparingInt(r -> count(leadersOfDir, r.dataDir()))
-                                        .thenComparing(Replica::node))
-                        .orElseThrow();
-        leadersOfNode.merge(leader.node(), 1, Integer::sum);
-        leadersOfDir.merge(leader.dataDir(), 1, Integer::sum);
-        return new Choice(replicas, leader.dataDir());
+    /** So many, or as many as find a place. */
+    List<Choice> place(Pool pool, int count) {
+        return Stream.generate(() -> next(pool))
+                .limit(count)
+                .takeWhile(Optional::isPresent)
+                .map(Optional::get)
+                .toList();
     }
 
-    /** The node that shares least with those chosen, then the one with the fewest replicas. */
-    private StorageNode nextNode(List<StorageNode> chosen) {
-        Set<String> names = new HashSet<>();
-        chosen.forEach(n -> names.add(n.name()));
-        return nodes.stream()
-                .filter(n -> !names.contains(n.name()) && !n.dataDirs().isEmpty())
+    private Optional<Choice> next(Pool pool) {
+        List<Dir> chosen = new ArrayList<>();
+        while (chosen.size() < pool.replicas()) {
+            Optional<Dir> dir = nextDir(pool, chosen.stream().map(each -> each.host).toList());
+            if (dir.isEmpty()) {
+                return Optional.empty();
+            }
+            chosen.add(dir.get());
+        }
+        for (Dir dir : chosen) {
+            addedToDir.merge(dir, 1, Integer::sum);
+            addedToNode.merge(dir.host, 1, Integer::sum);
+            chosen.forEach(other -> together.merge(List.of(dir.host, other.host), 1, Integer::sum));
+        }
+        Dir leader =
+                Collections.min(
+                        chosen,
+                        Comparator.<Dir, Boolean>comparing(
+                                        dir -> !FailureDomains.mayLead(pool, dir.host.node))
+                                .thenComparingInt(
+                                        dir ->
+                                                pool.replicas()
+                                                                * leadersOfNode.getOrDefault(
+                                                                        dir.host, 0)
+                                                        - addedToNode.get(dir.host))
+                                .thenComparingInt(dir -> leadersOfDir.getOrDefault(dir, 0))
+                                .thenComparingInt(dir -> dir.index));
+        leadersOfNode.merge(leader.host, 1, Integer::sum);
+        leadersOfDir.merge(leader, 1, Integer::sum);
+        return Optional.of(
+                new Choice(chosen.stream().map(dir -> dir.place).toList(), leader.place.dataDir()));
+    }
+
+    /**
+     * Of equal ones, on a node that shares few groups with the others: then many nodes feed a
+     * repair.
+     */
+    private Optional<Dir> nextDir(Pool pool, List<Load.Host> chosen) {
+        List<StorageNode> others = chosen.stream().map(host -> host.node).toList();
+        Map<Load.Host, Dir> emptiest = new LinkedHashMap<>();
+        for (Dir dir : load.dirsOf(pool)) {
+            if (dir.room.takes(0)) {
+                emptiest.merge(
+                        dir.host, dir, (one, other) -> fill(other) < fill(one) ? other : one);
+            }
+        }
+        ToIntFunction<Dir> cost = dir -> FailureDomains.cost(pool, dir.host.node, others);
+        return emptiest.values().stream()
+                .filter(
+                        dir ->
+                                !chosen.contains(dir.host)
+                                        && hasMemory(pool, dir.host)
+                                        && cost.applyAsInt(dir) < FailureDomains.FORBIDDEN)
                 .min(
-                        Comparator.<StorageNode>comparingInt(
-                                        n -> FailureDomains.conflicts(n, chosen))
+                        Comparator.comparingInt(cost)
                                 .thenComparingDouble(this::fill)
-                                .thenComparing(StorageNode::name))
-                .orElseThrow(
-                        () ->
-                                new MirachException(
-                                        ErrorCode.NOT_ENOUGH_NODES, "no node is left to choose"));
+                                .thenComparingInt(
+                                        dir ->
+                                                dir.host.open
+                                                        + addedToNode.getOrDefault(dir.host, 0))
+                                .thenComparingInt(
+                                        dir ->
+                                                chosen.stream()
+                                                        .mapToInt(
+                                                                other ->
+                                                                        together.getOrDefault(
+                                                                                List.of(
+                                                                                        dir.host,
+                                                                                        other),
+                                                                                0))
+                                                        .sum()));
     }
 
-    // A node with more disks takes more replicas.
-    private double fill(StorageNode node) {
-        return (double) count(replicasOfNode, node.name()) / node.dataDirs().size();
+    /** Unless a number of groups was asked for, a quarter stays free for repairs. */
+    private boolean hasMemory(Pool pool, Load.Host host) {
+        int spare = pool.fixedGroups().isPresent() ? 0 : host.maxReplicas / 4;
+        return host.open + addedToNode.getOrDefault(host, 0) < host.maxReplicas - spare;
     }
 
-    private static <K> int count(Map<K, Integer> counts, K key) {
-        return counts.getOrDefault(key, 0);
+    private double fill(Dir dir) {
+        return (dir.groups.size() + addedToDir.getOrDefault(dir, 0) + 0.5) / dir.capacity();
     }
 }

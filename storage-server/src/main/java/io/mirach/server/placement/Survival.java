@@ -38,7 +38,7 @@ public final class Survival {
     /** The meta group first. */
     public static List<Group> without(ClusterImage image, ClusterSight sight, String node) {
         List<Group> groups = new ArrayList<>();
-        for (GroupInSight group : GroupInSight.all(image, sight)) {
+        for (GroupInSight group : GroupInSight.created(image, sight)) {
             Optional<LeaderView> view = group.known();
             if (view.isEmpty()) {
                 boolean involved =
@@ -68,7 +68,7 @@ public final class Survival {
             ClusterImage image, ClusterSight sight, Function<StorageNode, String> domainOf) {
         Set<String> needed = new HashSet<>();
         Function<UUID, Optional<String>> domain = dir -> image.nodeOfDataDir(dir).map(domainOf);
-        for (GroupInSight group : GroupInSight.all(image, sight)) {
+        for (GroupInSight group : GroupInSight.created(image, sight)) {
             if (group.known().isEmpty()) {
                 group.replicaSet().holders().stream()
                         .flatMap(holder -> Stream.ofNullable(image.nodes().get(holder.node())))
@@ -101,7 +101,7 @@ public final class Survival {
                         .map(Group::placementGroup)
                         .collect(Collectors.toSet());
         return !needy.isEmpty()
-                && GroupInSight.all(image, sight).stream()
+                && GroupInSight.created(image, sight).stream()
                         .filter(group -> needy.contains(group.group().placementGroup()))
                         .allMatch(
                                 group ->

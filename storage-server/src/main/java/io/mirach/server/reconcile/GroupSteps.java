@@ -16,6 +16,7 @@ import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.cluster.ReplicaOrder;
 import io.mirach.server.maintenance.Certification;
 import io.mirach.server.metadata.GroupCommand;
+import io.mirach.server.metadata.LayoutCommand;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaReply;
 import io.mirach.server.metadata.NodeCommand;
@@ -80,6 +81,25 @@ public final class GroupSteps implements GroupStep.Taker<CompletableFuture<Void>
     }
 
     @Override
+    public CompletableFuture<Void> resizeMetaGroup(GroupStep.ResizeMetaGroup step) {
+        return log(new LayoutCommand.ResizeMetaGroup(step.version(), step.replicas()));
+    }
+
+    @Override
+    public CompletableFuture<Void> addGroups(GroupStep.AddGroups step) {
+        List<NodeCommand.NewGroup> groups =
+                step.groups().stream()
+                        .map(
+                                choice ->
+                                        new NodeCommand.NewGroup(
+                                                UUID.randomUUID(),
+                                                choice.replicas(),
+                                                choice.preferredLeader()))
+                        .toList();
+        return log(new LayoutCommand.AddGroups(step.pool(), step.existing(), groups));
+    }
+
+    @Override
     public CompletableFuture<Void> createGroup(GroupStep.CreateGroup step) {
         PlacementGroup group = step.group();
         List<ReplicaOrder.Member> members = new ArrayList<>();
@@ -99,7 +119,9 @@ public final class GroupSteps implements GroupStep.Taker<CompletableFuture<Void>
                                     members,
                                     Optional.of(group.preferredLeader()))));
         }
-        return all(created).thenCompose(done -> log(new GroupCommand.ActivateGroup(group.id())));
+        return all(created)
+                .thenRun(() -> observations.created(group.raftGroupId()))
+                .thenCompose(done -> log(new GroupCommand.ActivateGroup(group.id())));
     }
 
     @Override

@@ -8,7 +8,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mirach.model.ClusterImage;
+import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Pool;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.metadata.GroupCommand;
@@ -24,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -308,22 +311,28 @@ class PlacementDriverTest {
         assertThat(plan(image(), allAtThird)).extracting(Step::key).containsExactly("lead pg1");
     }
 
+    private static List<PlacementGroupId> slots(
+            ClusterImage image, ToLongFunction<PlacementGroup> unledMs) {
+        return SlotAssignment.forNewVolume(
+                image,
+                Pool.DEFAULT,
+                0,
+                group -> new SlotAssignment.Seen(unledMs.applyAsLong(group), 0, 0.5));
+    }
+
     @Test
     void slotsAreSpreadEvenlyOverActiveGroupsBeginningWithTheEmptiest() {
-        List<PlacementGroupId> slots = SlotAssignment.forNewVolume(image(), group -> 0);
+        List<PlacementGroupId> slots = slots(image(), group -> 0);
         assertThat(slots).hasSize(64);
         for (int group = 1; group <= 3; group++) {
             assertThat(Collections.frequency(slots, new PlacementGroupId(group))).isBetween(21, 22);
         }
         // vm1 lies in pg1 alone.
-        List<PlacementGroupId> next = SlotAssignment.forNewVolume(image(create("vm1")), group -> 0);
+        List<PlacementGroupId> next = slots(image(create("vm1")), group -> 0);
         assertThat(Collections.frequency(next, new PlacementGroupId(2))).isEqualTo(22);
         assertThat(Collections.frequency(next, new PlacementGroupId(1))).isEqualTo(21);
         assertThatThrownBy(
-                        () ->
-                                SlotAssignment.forNewVolume(
-                                        MetaFixtures.after(form()).image().orElseThrow(),
-                                        group -> 0))
+                        () -> slots(MetaFixtures.after(form()).image().orElseThrow(), group -> 0))
                 .isInstanceOf(MirachException.class);
     }
 
@@ -331,13 +340,13 @@ class PlacementDriverTest {
     void newVolumesStayAwayFromGroupsThatNobodyLeads() {
         PlacementGroupId lost = new PlacementGroupId(2);
         List<PlacementGroupId> slots =
-                SlotAssignment.forNewVolume(
+                slots(
                         image(),
                         group -> group.id().equals(lost) ? SlotAssignment.UNLED_MS + 1 : 5_000);
         assertThat(slots)
                 .hasSize(64)
                 .containsOnly(new PlacementGroupId(1), new PlacementGroupId(3));
-        assertThatThrownBy(() -> SlotAssignment.forNewVolume(image(), group -> Long.MAX_VALUE))
+        assertThatThrownBy(() -> slots(image(), group -> Long.MAX_VALUE))
                 .isInstanceOf(MirachException.class);
     }
 }

@@ -7,11 +7,13 @@ import io.mirach.model.DataDir;
 import io.mirach.model.NodeDuty;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Pool;
 import io.mirach.model.Replica;
 import io.mirach.model.ReplicaSet;
 import io.mirach.model.StorageNode;
 import io.mirach.server.Seeds;
 import io.mirach.server.metadata.GroupCommand;
+import io.mirach.server.metadata.LayoutCommand;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.MetaState;
@@ -67,7 +69,7 @@ class PlacementModelTest {
             all.add(node("node-" + i, i % 4));
         }
         List<NodeCommand.NewGroup> placed =
-                ReplicaPlacement.place(all, groupCount).stream()
+                ReplicaPlacementTest.place(all, groupCount).stream()
                         .map(
                                 choice ->
                                         new NodeCommand.NewGroup(
@@ -129,7 +131,13 @@ class PlacementModelTest {
                                         rooms.put(
                                                 d,
                                                 new ClusterSight.Room(
-                                                        1, 100, 100, true, false, d.toString())));
+                                                        1,
+                                                        100,
+                                                        100,
+                                                        true,
+                                                        false,
+                                                        d.toString(),
+                                                        Pool.DEFAULT_CLASS)));
                 arrived.add(node.name());
             }
         }
@@ -148,7 +156,13 @@ class PlacementModelTest {
                 held,
                 rooms,
                 Set.of(),
-                new DiskSight(disks.failed, disks.failed, Map.of(), Map.of(), singleDisks),
+                new DiskSight(
+                        disks.failed,
+                        disks.failed,
+                        Map.of(),
+                        Map.of(),
+                        groups.keySet().stream().collect(Collectors.toMap(id -> id, id -> 0L)),
+                        singleDisks),
                 nowMs);
     }
 
@@ -178,6 +192,8 @@ class PlacementModelTest {
             log(new GroupCommand.EndMove(s.group().placementGroup(), s.version(), true));
         } else if (step instanceof GroupStep.PreferLeader s) {
             log(new GroupCommand.PreferLeader(s.group(), s.dataDir()));
+        } else if (step instanceof GroupStep.ResizeMetaGroup s) {
+            log(new LayoutCommand.ResizeMetaGroup(s.version(), s.replicas()));
         } else if (step instanceof GroupStep.AdmitNode s) {
             log(new NodeCommand.NodeJoined(s.node().name(), s.node().dataDirs()));
         } else if (step instanceof GroupStep.RebuildReplica s) {
@@ -357,7 +373,9 @@ class PlacementModelTest {
                 (id, raft) -> {
                     raft.elect();
                     assertThat(raft.leader).as("group %s is led", id).isNotNull();
-                    assertThat(raft.voters.size()).isBetween(2, 4);
+                    assertThat(raft.voters.size())
+                            .isBetween(
+                                    2, singleDisks && id.equals(MetaFixtures.META_GROUP) ? 6 : 4);
                     assertThat(
                                     raft.voters.stream()
                                             .filter(this::isUp)
@@ -455,8 +473,8 @@ class PlacementModelTest {
 
     private void assertWhole(ReplicaSet set) {
         assertThat(set.move()).isEmpty();
-        assertThat(set.replicas()).hasSize(3);
-        assertThat(set.replicas().stream().map(Replica::node).distinct()).hasSize(3);
+        assertThat(set.replicas().size()).isIn(3, set.equals(image().metaReplicas()) ? 5 : 3);
+        assertThat(set.replicas().stream().map(Replica::node)).doesNotHaveDuplicates();
     }
 
     private void assertEven() {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mirach.model.DataDir;
+import io.mirach.model.Pool;
 import io.mirach.model.Replica;
 import io.mirach.model.StorageNode;
 import io.mirach.protocol.ErrorCode;
@@ -13,8 +14,10 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 class ReplicaPlacementTest {
@@ -24,6 +27,27 @@ class ReplicaPlacementTest {
             dataDirs.add(new DataDir(new UUID(name.hashCode(), i), "h:" + (i + 1)));
         }
         return new StorageNode(name, dataDirs, "h:1", "h:2", zone, rack, Map.of());
+    }
+
+    /** On empty disks of one size. */
+    static List<ReplicaPlacement.Choice> place(List<StorageNode> nodes, int groups) {
+        Map<UUID, ClusterSight.Room> rooms =
+                nodes.stream()
+                        .flatMap(node -> node.dataDirs().stream())
+                        .collect(
+                                Collectors.toMap(
+                                        DataDir::id,
+                                        dir ->
+                                                new ClusterSight.Room(
+                                                        0,
+                                                        100,
+                                                        100,
+                                                        true,
+                                                        false,
+                                                        dir.toString(),
+                                                        Pool.DEFAULT_CLASS)));
+        return ReplicaPlacement.first(
+                nodes, rooms, Map.of(), Pool.first(Pool.DEFAULT_CLASS, Optional.of(groups)));
     }
 
     private static Map<UUID, Integer> count(List<UUID> ids) {
@@ -36,8 +60,8 @@ class ReplicaPlacementTest {
     void threeNodesHoldEveryGroupAndLeadOneEach() {
         List<StorageNode> nodes =
                 List.of(node("a", "", "", 1), node("b", "", "", 1), node("c", "", "", 1));
-        assertThat(ReplicaPlacement.defaultGroupCount(nodes)).isEqualTo(3);
-        List<ReplicaPlacement.Choice> choices = ReplicaPlacement.place(nodes, 3);
+
+        List<ReplicaPlacement.Choice> choices = place(nodes, 3);
         assertThat(choices)
                 .allSatisfy(
                         choice ->
@@ -63,7 +87,7 @@ class ReplicaPlacementTest {
                 nodes.add(node(zone + "-" + i, zone, "same-rack", 1));
             }
         }
-        for (ReplicaPlacement.Choice choice : ReplicaPlacement.place(nodes, 30)) {
+        for (ReplicaPlacement.Choice choice : place(nodes, 30)) {
             Set<String> zones = new HashSet<>();
             choice.replicas().forEach(r -> zones.add(r.node().substring(0, 2)));
             assertThat(zones).hasSize(3);
@@ -78,7 +102,7 @@ class ReplicaPlacementTest {
                 nodes.add(node(rack + "-" + i, "zone", rack, 1));
             }
         }
-        for (ReplicaPlacement.Choice choice : ReplicaPlacement.place(nodes, 20)) {
+        for (ReplicaPlacement.Choice choice : place(nodes, 20)) {
             Set<String> racks = new HashSet<>();
             choice.replicas().forEach(r -> racks.add(r.node().substring(0, 2)));
             assertThat(racks).hasSize(3);
@@ -93,7 +117,7 @@ class ReplicaPlacementTest {
                         node("b", "z1", "r1", 1),
                         node("c", "z1", "r2", 1),
                         node("d", "z2", "r1", 1));
-        for (ReplicaPlacement.Choice choice : ReplicaPlacement.place(nodes, 12)) {
+        for (ReplicaPlacement.Choice choice : place(nodes, 12)) {
             assertThat(choice.replicas()).extracting(Replica::node).contains("d", "c");
         }
     }
@@ -104,7 +128,7 @@ class ReplicaPlacementTest {
         for (int i = 0; i < 5; i++) {
             nodes.add(node("n" + i, "", "", 2));
         }
-        List<ReplicaPlacement.Choice> choices = ReplicaPlacement.place(nodes, 20);
+        List<ReplicaPlacement.Choice> choices = place(nodes, 20);
         List<UUID> replicas = new ArrayList<>();
         choices.forEach(c -> c.replicas().forEach(r -> replicas.add(r.dataDir())));
         assertThat(count(replicas).values()).allMatch(n -> n == 6).hasSize(10);
@@ -126,15 +150,12 @@ class ReplicaPlacementTest {
                         node("c", "", "", 1),
                         node("d", "", "", 1));
         List<StorageNode> turned = List.of(nodes.get(2), nodes.get(0), nodes.get(3), nodes.get(1));
-        assertThat(ReplicaPlacement.place(turned, 8)).isEqualTo(ReplicaPlacement.place(nodes, 8));
+        assertThat(place(turned, 8)).isEqualTo(place(nodes, 8));
     }
 
     @Test
     void twoNodesAreNotEnough() {
-        assertThatThrownBy(
-                        () ->
-                                ReplicaPlacement.place(
-                                        List.of(node("a", "", "", 3), node("b", "", "", 3)), 1))
+        assertThatThrownBy(() -> place(List.of(node("a", "", "", 3), node("b", "", "", 3)), 1))
                 .isInstanceOfSatisfying(
                         MirachException.class,
                         e -> assertThat(e.code()).isEqualTo(ErrorCode.NOT_ENOUGH_NODES));

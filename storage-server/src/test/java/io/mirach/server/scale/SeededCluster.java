@@ -71,7 +71,7 @@ final class SeededCluster implements AutoCloseable {
                                     port + 3 * i + 2));
         }
         startNodes();
-        until(() -> admin.initCluster(new InitRequest(endpoints, 0)).initialised());
+        until(() -> admin.initCluster(new InitRequest(endpoints, 3)).initialised());
         // Nothing is logged after the first scrubs, so all three stop with the same map.
         until(
                 () ->

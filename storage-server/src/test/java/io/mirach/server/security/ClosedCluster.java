@@ -69,7 +69,7 @@ final class ClosedCluster implements AutoCloseable {
                                                 Optional.of(folder.resolve(config.name())),
                                                 syslog))));
         nodes.startAll();
-        List<String> codes = atSocket(0).found(new FoundRequest(3, 0)).codes();
+        List<String> codes = atSocket(0).found(new FoundRequest(3, 3)).codes();
         assertThat(atSocket(1).joinNode(new NodeJoinRequest(codes.get(0))).missingNodes())
                 .isEqualTo(1);
         assertThat(atSocket(2).joinNode(new NodeJoinRequest(codes.get(1))).missingNodes()).isZero();

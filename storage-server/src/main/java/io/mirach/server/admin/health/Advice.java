@@ -8,10 +8,10 @@ import io.mirach.admin.UpgradeView;
 import io.mirach.admin.watch.Problem;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.NodeDuty;
+import io.mirach.model.Pool;
 import io.mirach.model.StorageNode;
 import io.mirach.server.admin.leader.Outlook;
 import io.mirach.server.placement.ClusterSight;
-import io.mirach.server.placement.ReplicaPlacement;
 import io.mirach.server.placement.Survival;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -145,7 +145,7 @@ public final class Advice {
                                 .filter(n -> n.duty().takesReplicas(sight.nowMs()))
                                 .filter(n -> sight.up().contains(n.name()))
                                 .count()
-                        >= ReplicaPlacement.REPLICAS;
+                        >= Pool.DEFAULT_REPLICAS;
         if (!haveSpare) {
             return "if it is gone for good: mirach node add HOST:PORT, for no other node can take"
                     + " its replicas over";
@@ -169,7 +169,7 @@ public final class Advice {
                         .map(StorageNode::duty)
                         .filter(duty -> duty.state() == NodeDuty.State.IN_SERVICE)
                         .count();
-        if (inService <= ReplicaPlacement.REPLICAS && status.health() == Health.OK) {
+        if (inService <= Pool.DEFAULT_REPLICAS && status.health() == Health.OK) {
             items.add(
                     new AdviceView.Item(
                             Health.OK,

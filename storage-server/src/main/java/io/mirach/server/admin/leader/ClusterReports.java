@@ -315,7 +315,8 @@ public final class ClusterReports {
                 volume.origin()
                         .filter(origin -> image.volumes().containsKey(origin.volume()))
                         .map(this::parent),
-                hosts(volume.id()));
+                hosts(volume.id()),
+                image.poolOf(volume));
     }
 
     /** By volume and host. */

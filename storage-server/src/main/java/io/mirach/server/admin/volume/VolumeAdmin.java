@@ -9,7 +9,7 @@ import io.mirach.admin.VolumeView;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.IoLimitsChange;
-import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Pool;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeLabels;
@@ -20,13 +20,11 @@ import io.mirach.server.admin.http.IdempotencyKey;
 import io.mirach.server.admin.http.Paging;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.admin.leader.Outlook;
-import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.cluster.StoredBytesSurvey;
 import io.mirach.server.metadata.AboutVolume;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.Receipt;
 import io.mirach.server.metadata.VolumeCommand;
-import io.mirach.server.placement.SlotAssignment;
 import io.mirach.server.time.AgreedTime;
 import io.mirach.server.time.ClusterClock;
 import java.util.ArrayList;
@@ -40,7 +38,7 @@ import java.util.function.Predicate;
 public final class VolumeAdmin {
     private final MetaLeader leader;
     private final Creations creations;
-    private final NodeObservations observations;
+    private final NewSlots slots;
     private final StoredBytesSurvey survey;
     private final Outlook outlook;
     private final ClusterClock clock;
@@ -48,13 +46,13 @@ public final class VolumeAdmin {
     public VolumeAdmin(
             MetaLeader leader,
             Creations creations,
-            NodeObservations observations,
+            NewSlots slots,
             StoredBytesSurvey survey,
             Outlook outlook,
             ClusterClock clock) {
         this.leader = leader;
         this.creations = creations;
-        this.observations = observations;
+        this.slots = slots;
         this.survey = survey;
         this.outlook = outlook;
         this.clock = clock;
@@ -101,16 +99,11 @@ public final class VolumeAdmin {
                 request.name(),
                 request.sizeBytes(),
                 request.extentBytes(),
-                slotsOfNewVolume(),
+                slots.in(request.pool().orElse(Pool.DEFAULT)),
                 clock.millis(),
                 request.strictReads(),
                 inOwnProject(request.labels()),
                 request.limits());
-    }
-
-    public List<PlacementGroupId> slotsOfNewVolume() {
-        return SlotAssignment.forNewVolume(
-                leader.wholeImage(), group -> observations.unledMs(group.raftGroupId()));
     }
 
     void requireRightTo(Optional<IoLimitsChange> limits) {

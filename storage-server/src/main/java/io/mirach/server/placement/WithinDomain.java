@@ -1,15 +1,23 @@
 package io.mirach.server.placement;
 
+import io.mirach.model.ClusterImage;
 import io.mirach.model.Replica;
 import io.mirach.model.ReplicaMove;
 import java.util.UUID;
 
 /**
- * A move between the disks of one node. For one entry that node has two of four votes, so the group
- * stops if the node does. Pure.
+ * A move within one failure domain of its pool, such as between the disks of a node. For one entry
+ * that domain may have half of the votes, so the group stops if it is lost then. Pure.
  */
-final class WithinNode {
-    private WithinNode() {}
+final class WithinDomain {
+    private WithinDomain() {}
+
+    static boolean includes(ClusterImage image, GroupInSight group, Replica from, Replica to) {
+        return FailureDomains.share(
+                group.pool().domain(),
+                image.nodes().get(from.node()),
+                image.nodes().get(to.node()));
+    }
 
     /**
      * Whether the new replica has to wait for its vote, since the old one could not lose its own by
@@ -17,11 +25,16 @@ final class WithinNode {
      *
      * @param oldCanGo whether the group can do without the old one
      */
-    static boolean waits(GroupInSight group, LeaderView view, ReplicaMove move, boolean oldCanGo) {
+    static boolean waits(
+            ClusterImage image,
+            GroupInSight group,
+            LeaderView view,
+            ReplicaMove move,
+            boolean oldCanGo) {
         UUID from = move.from().dataDir();
         LeaderView.Members members = view.members();
         boolean secondVote =
-                move.from().node().equals(move.to().node())
+                includes(image, group, move.from(), move.to())
                         && members.voters().contains(from)
                         && members.up().contains(from);
         boolean othersCurrent =

@@ -1,0 +1,52 @@
+package io.mirach.server.admin.volume;
+
+import io.mirach.model.ClusterImage;
+import io.mirach.model.Layout;
+import io.mirach.model.PlacementGroup;
+import io.mirach.model.PlacementGroupId;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import io.mirach.server.cluster.HeardDisks;
+import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.placement.ClusterSight;
+import io.mirach.server.placement.SlotAssignment;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+
+/** Chooses the placement groups of new volumes, on the meta leader. Thread-safe. */
+public final class NewSlots {
+    private final Supplier<ClusterImage> map;
+    private final NodeObservations observations;
+    private final Map<String, AtomicLong> turns = new ConcurrentHashMap<>();
+
+    public NewSlots(Supplier<ClusterImage> map, NodeObservations observations) {
+        this.map = map;
+        this.observations = observations;
+    }
+
+    /** Fails with NO_SUCH_POOL or NOT_READY. */
+    public List<PlacementGroupId> in(String pool) {
+        ClusterImage image = map.get();
+        if (Layout.of(image).pool(pool).isEmpty()) {
+            throw new MirachException(ErrorCode.NO_SUCH_POOL, "there is no pool '" + pool + "'")
+                    .withRemedy("mirach pool ls");
+        }
+        long turn = turns.computeIfAbsent(pool, name -> new AtomicLong()).getAndIncrement();
+        return SlotAssignment.forNewVolume(image, pool, turn, this::seen);
+    }
+
+    private SlotAssignment.Seen seen(PlacementGroup group) {
+        HeardDisks disks = observations.disks();
+        return new SlotAssignment.Seen(
+                observations.unledMs(group.raftGroupId()),
+                disks.liveBytes(group.raftGroupId()).orElse(0L),
+                group.replicaSet().replicas().stream()
+                        .flatMap(replica -> disks.lastRoom(replica.dataDir()).stream())
+                        .mapToDouble(ClusterSight.Room::free)
+                        .min()
+                        .orElse(0));
+    }
+}
