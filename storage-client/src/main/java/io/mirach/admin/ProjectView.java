@@ -1,6 +1,7 @@
 package io.mirach.admin;
 
 import io.mirach.model.Project;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -8,9 +9,14 @@ import java.util.Optional;
  * A project, with what it may have and what it has.
  *
  * @param trashBytes what counts against its limit on the trash; empty from releases below level 4
+ * @param bytesInPools the sizes of its volumes, by the pools in which it has any; empty likewise
  */
 public record ProjectView(
-        String name, Project.Quota quota, Project.Use use, Optional<Long> trashBytes) {
+        String name,
+        Project.Quota quota,
+        Project.Use use,
+        Optional<Long> trashBytes,
+        Optional<Map<String, Long>> bytesInPools) {
     public ProjectView {
         Objects.requireNonNull(name, "name");
         Objects.requireNonNull(quota, "quota");
@@ -19,6 +25,6 @@ public record ProjectView(
 
     /** As a release below level 4 tells it. */
     public ProjectView(String name, Project.Quota quota, Project.Use use) {
-        this(name, quota, use, Optional.empty());
+        this(name, quota, use, Optional.empty(), Optional.empty());
     }
 }

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Collectors;
@@ -360,6 +361,24 @@ public record ClusterImage(
     /** The name of the pool that a volume lies in. */
     public String poolOf(Volume volume) {
         return placementGroups.get(volume.slots().get(0)).poolName();
+    }
+
+    /** The sizes of each pool's volumes, as quotas count them. Pools without any are left out. */
+    public Map<String, Long> bytesByPool() {
+        return byPool(volumes.bytesByFirstGroup());
+    }
+
+    /** The same of one project's volumes. */
+    public Map<String, Long> bytesByPool(String project) {
+        return byPool(volumes.bytesByFirstGroup(project));
+    }
+
+    private Map<String, Long> byPool(Map<PlacementGroupId, Long> ofGroups) {
+        Map<String, Long> sums = new TreeMap<>();
+        ofGroups.forEach(
+                (group, bytes) ->
+                        sums.merge(placementGroups.get(group).poolName(), bytes, Long::sum));
+        return sums;
     }
 
     /** Who uses a volume. */

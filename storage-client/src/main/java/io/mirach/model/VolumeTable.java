@@ -27,6 +27,9 @@ public final class VolumeTable extends IdTable<VolumeId, Volume> {
     private final long existingBytes;
     private final TreePMap<String, Project.Use> useOfProjects;
     private final TreePMap<PlacementGroupId, Integer> slotsOfGroups;
+    // By the group of slot 0, which tells the pool.
+    private final TreePMap<PlacementGroupId, Long> bytesOfGroups;
+    private final TreePMap<String, TreePMap<PlacementGroupId, Long>> bytesOfProjects;
 
     private VolumeTable() {
         super(new IdTrie<>());
@@ -39,6 +42,8 @@ public final class VolumeTable extends IdTable<VolumeId, Volume> {
         existingBytes = 0;
         useOfProjects = TreePMap.empty();
         slotsOfGroups = TreePMap.empty();
+        bytesOfGroups = TreePMap.empty();
+        bytesOfProjects = TreePMap.empty();
     }
 
     private VolumeTable(VolumeTable old, VolumeId id, Optional<Volume> after) {
@@ -70,6 +75,8 @@ public final class VolumeTable extends IdTable<VolumeId, Volume> {
                 before.map(Volume::slots).equals(after.map(Volume::slots))
                         ? old.slotsOfGroups
                         : addSlots(addSlots(old.slotsOfGroups, before, -1), after, 1);
+        bytesOfGroups = addBytes(addBytes(old.bytesOfGroups, before, -1), after, 1);
+        bytesOfProjects = addToProject(addToProject(old.bytesOfProjects, before, -1), after, 1);
     }
 
     public static VolumeTable of(Map<VolumeId, Volume> all) {
@@ -203,6 +210,14 @@ public final class VolumeTable extends IdTable<VolumeId, Volume> {
         return slotsOfGroups.getOrDefault(group, 0);
     }
 
+    Map<PlacementGroupId, Long> bytesByFirstGroup() {
+        return bytesOfGroups;
+    }
+
+    Map<PlacementGroupId, Long> bytesByFirstGroup(String project) {
+        return bytesOfProjects.getOrDefault(project, TreePMap.empty());
+    }
+
     private static Set<String> name(Optional<Volume> volume) {
         return volume.map(known -> Set.of(known.name())).orElse(Set.of());
     }
@@ -232,5 +247,28 @@ public final class VolumeTable extends IdTable<VolumeId, Volume> {
             next = next.plus(group, next.getOrDefault(group, 0) + sign);
         }
         return next;
+    }
+
+    private static TreePMap<PlacementGroupId, Long> addBytes(
+            TreePMap<PlacementGroupId, Long> sums, Optional<Volume> volume, int sign) {
+        if (volume.isEmpty()) {
+            return sums;
+        }
+        PlacementGroupId group = volume.get().slots().get(0);
+        long sum = sums.getOrDefault(group, 0L) + sign * Project.Use.bytesOf(volume.get());
+        return sum == 0 ? sums.minus(group) : sums.plus(group, sum);
+    }
+
+    private static TreePMap<String, TreePMap<PlacementGroupId, Long>> addToProject(
+            TreePMap<String, TreePMap<PlacementGroupId, Long>> sums,
+            Optional<Volume> volume,
+            int sign) {
+        if (volume.isEmpty()) {
+            return sums;
+        }
+        String project = volume.get().project();
+        TreePMap<PlacementGroupId, Long> next =
+                addBytes(sums.getOrDefault(project, TreePMap.empty()), volume, sign);
+        return next.isEmpty() ? sums.minus(project) : sums.plus(project, next);
     }
 }

@@ -9,14 +9,20 @@ import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.ReadCommand;
 import io.mirach.cli.Table;
 import io.mirach.cli.TimeSpan;
+import io.mirach.model.Pool;
 import io.mirach.model.Project.Quota;
 import io.mirach.model.Project.QuotaChange;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.LongFunction;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -78,6 +84,35 @@ public final class ProjectCommands {
                         p.quota().maxLockMs().map(TimeSpan::format).orElse(NONE));
             }
             table.print(out, "");
+            if (projects.stream().anyMatch(Ls::usesPools)) {
+                out.println();
+                byPool(projects).print(out, "");
+            }
+        }
+
+        private static boolean usesPools(ProjectView project) {
+            return project.quota().maxBytesInPools().isPresent()
+                    || !project.bytesInPools().orElse(Map.of()).keySet().stream()
+                            .allMatch(Pool.DEFAULT::equals);
+        }
+
+        private static Table byPool(List<ProjectView> projects) {
+            Table table = new Table("NAME", "POOL", "SIZE");
+            for (ProjectView p : projects) {
+                Map<String, Long> used = p.bytesInPools().orElse(Map.of());
+                Set<String> pools = new TreeSet<>(used.keySet());
+                p.quota().maxBytesInPools().ifPresent(limits -> pools.addAll(limits.keySet()));
+                for (String pool : pools) {
+                    table.row(
+                            p.name(),
+                            pool,
+                            of(
+                                    used.getOrDefault(pool, 0L),
+                                    p.quota().maxBytesIn(pool).orElse(Quota.UNLIMITED),
+                                    ByteSize::format));
+                }
+            }
+            return table;
         }
     }
 
@@ -105,6 +140,12 @@ public final class ProjectCommands {
                 description = "The sizes of its volumes together.")
         Optional<String> maxBytes = Optional.empty();
 
+        @Option(
+                names = "--max-bytes-in",
+                paramLabel = "POOL=SIZE|none",
+                description = "The same within one pool; 0 bars it from the pool. May be repeated.")
+        Map<String, String> maxBytesIn = new TreeMap<>();
+
         @Option(names = "--max-volumes", paramLabel = "N|none", description = "Its volumes.")
         Optional<String> maxVolumes = Optional.empty();
 
@@ -129,12 +170,19 @@ public final class ProjectCommands {
         Optional<String> maxLock = Optional.empty();
 
         private QuotaChange body() {
+            Map<String, Long> inPools = new TreeMap<>();
+            maxBytesIn.forEach(
+                    (pool, text) ->
+                            inPools.put(
+                                    VolumeCommands.checkedName(pool),
+                                    size("--max-bytes-in", text)));
             return new QuotaChange(
                     maxBytes.map(t -> size("--max-bytes", t)),
                     maxVolumes.map(t -> count("--max-volumes", t)),
                     maxSnapshots.map(t -> count("--max-snapshots", t)),
                     maxTrash.map(t -> size("--max-trash", t)),
-                    maxLock.map(SetQuota::lockMs));
+                    maxLock.map(SetQuota::lockMs),
+                    Optional.of(inPools));
         }
 
         private static long lockMs(String text) {
@@ -192,7 +240,15 @@ public final class ProjectCommands {
                             .orElse("")
                     + quota.maxLockMs()
                             .map(max -> ", locks " + limit(max, TimeSpan::format))
-                            .orElse("");
+                            .orElse("")
+                    + quota.maxBytesInPools().orElse(Map.of()).entrySet().stream()
+                            .map(
+                                    max ->
+                                            ", in pool "
+                                                    + max.getKey()
+                                                    + " "
+                                                    + limit(max.getValue(), ByteSize::format))
+                            .collect(Collectors.joining());
         }
 
         private static String limit(long max, LongFunction<String> format) {

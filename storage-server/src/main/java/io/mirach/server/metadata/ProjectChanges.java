@@ -1,6 +1,8 @@
 package io.mirach.server.metadata;
 
 import io.mirach.model.ClusterImage;
+import io.mirach.model.Layout;
+import io.mirach.model.Pool;
 import io.mirach.model.Project;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
@@ -10,6 +12,7 @@ import io.mirach.protocol.ErrorCode;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** Projects and what they may have. Pure. */
@@ -23,6 +26,15 @@ final class ProjectChanges {
             VolumeCommand.SetProject command,
             Project.Quota defaults,
             Optional<Long> id) {
+        for (String pool : command.change().maxBytesInPools().orElse(Map.of()).keySet()) {
+            if (Layout.of(image).pool(pool).isEmpty()) {
+                return MetaTransition.refuse(
+                        state,
+                        ErrorCode.NO_SUCH_POOL,
+                        "there is no pool '" + pool + "'",
+                        "mirach pool ls");
+            }
+        }
         try {
             Project before =
                     image.hasProject(command.name())
@@ -89,8 +101,8 @@ final class ProjectChanges {
     }
 
     /**
-     * What a change came to, or a refusal if a project has more than it may because of it. One that
-     * has too much since its quota was lowered may go on as it is, and shrink.
+     * What a change came to, or a refusal if a project or a pool has more than it may because of
+     * it. One that has too much since its quota was lowered may go on as it is, and shrink.
      */
     static MetaTransition withinQuota(MetaState before, MetaTransition made) {
         if (made.next().equals(before)) {
@@ -135,7 +147,61 @@ final class ProjectChanges {
                 return refusal.get();
             }
         }
-        return made;
+        return to.volumes().changedSince(from.volumes()).stream()
+                .sorted()
+                .flatMap(id -> to.volumes().find(id).stream())
+                .filter(volume -> needsMore(from, volume))
+                .flatMap(volume -> poolFull(before, to, volume).stream())
+                .findFirst()
+                .orElse(made);
+    }
+
+    /** Sums by pool look at every group, so only changes that may add to one pay for that. */
+    private static boolean needsMore(ClusterImage from, Volume volume) {
+        return Project.Use.bytesOf(volume)
+                > from.volumes()
+                        .find(volume.id())
+                        .filter(old -> old.project().equals(volume.project()))
+                        .map(Project.Use::bytesOf)
+                        .orElse(0L);
+    }
+
+    private static Optional<MetaTransition> poolFull(
+            MetaState state, ClusterImage to, Volume volume) {
+        ClusterImage from = state.image().orElseThrow();
+        String pool = to.poolOf(volume);
+        String project = volume.project();
+        Optional<Long> own = to.project(project).quota().maxBytesIn(pool);
+        if (own.isPresent()) {
+            long has = to.bytesByPool(project).getOrDefault(pool, 0L);
+            if (has > own.get()) {
+                return Optional.of(
+                        MetaTransition.refuse(
+                                state,
+                                ErrorCode.OVER_QUOTA,
+                                "project %s may have %s bytes in pool %s, and would have %s"
+                                        .formatted(project, own.get(), pool, has),
+                                "see 'mirach project ls'; an administrator may raise it: mirach project set %s --max-bytes-in %s=SIZE"
+                                        .formatted(project, pool)));
+            }
+        }
+        // No figures: they would tell a tenant what others have.
+        return Layout.of(to)
+                .pool(pool)
+                .flatMap(Pool::maxBytes)
+                .filter(
+                        max ->
+                                to.bytesByPool().getOrDefault(pool, 0L)
+                                        > Math.max(max, from.bytesByPool().getOrDefault(pool, 0L)))
+                .map(
+                        max ->
+                                MetaTransition.refuse(
+                                        state,
+                                        ErrorCode.OVER_QUOTA,
+                                        "the volumes in pool " + pool + " would exceed its quota",
+                                        "an administrator may raise it: mirach pool set "
+                                                + pool
+                                                + " --max-bytes SIZE"));
     }
 
     private static Optional<MetaTransition> refusal(

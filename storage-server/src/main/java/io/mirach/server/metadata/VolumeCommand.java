@@ -111,6 +111,9 @@ public sealed interface VolumeCommand extends MetaCommand {
     record SetProject(String name, Project.QuotaChange change) implements VolumeCommand {
         @Override
         public int level() {
+            if (change.maxBytesInPools().isPresent()) {
+                return ClusterLevel.POOLS;
+            }
             return change.maxTrashBytes().isPresent() || change.maxLockMs().isPresent()
                     ? ClusterLevel.CHECKS_AT_APPLY
                     : 0;

@@ -36,7 +36,8 @@ public final class ProjectAdmin {
                 image.project(name).quota(),
                 image.volumes().useOf(name),
                 // Its clones may have moved to other projects.
-                Optional.of(leader.wholeImage().volumes().trashBytesOf(name)));
+                Optional.of(leader.wholeImage().volumes().trashBytesOf(name)),
+                Optional.of(image.bytesByPool(name)));
     }
 
     public ProjectView set(String name, Project.QuotaChange change) {
