@@ -3,6 +3,8 @@ package io.mirach.server.placement;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Replica;
 import io.mirach.model.ReplicaMove;
+import io.mirach.model.StorageNode;
+import java.util.Optional;
 import java.util.UUID;
 
 /**
@@ -13,10 +15,14 @@ final class WithinDomain {
     private WithinDomain() {}
 
     static boolean includes(ClusterImage image, GroupInSight group, Replica from, Replica to) {
-        return FailureDomains.share(
-                group.pool().domain(),
-                image.nodes().get(from.node()),
-                image.nodes().get(to.node()));
+        Optional<StorageNode> target = image.nodeOfDataDir(to.dataDir());
+        return target.isPresent()
+                && image.nodeOfDataDir(from.dataDir())
+                        .filter(
+                                source ->
+                                        FailureDomains.share(
+                                                group.pool().domain(), source, target.get()))
+                        .isPresent();
     }
 
     /**

@@ -87,7 +87,7 @@ class UnprovenReplicaTest {
     }
 
     private List<Step> steps() {
-        return MemberPlan.steps(image(), sight());
+        return MemberPlan.steps(image(), sight(), GroupInSight.every(image(), sight()));
     }
 
     private Step promotionOfFour(boolean early) {
@@ -101,7 +101,8 @@ class UnprovenReplicaTest {
     }
 
     private Optional<UUID> nextLeader() {
-        return LeaderPlan.next(image(), sight()).map(step -> ((GroupStep.MoveLeader) step).to());
+        return LeaderPlan.next(image(), sight(), GroupInSight.every(image(), sight()))
+                .map(step -> ((GroupStep.MoveLeader) step).to());
     }
 
     @Test

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.admin.SnapshotView;
 import io.mirach.admin.StatusView;
+import io.mirach.model.Pool;
 import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
@@ -98,7 +99,11 @@ public final class ScheduledWeeks {
                                             "vm-" + number,
                                             100L << 30,
                                             Volume.DEFAULT_EXTENT_BYTES,
-                                            SlotAssignment.forNewVolume(map.image(), group -> 0),
+                                            SlotAssignment.forNewVolume(
+                                                    map.image(),
+                                                    Pool.DEFAULT,
+                                                    map.image().volumes().size(),
+                                                    group -> new SlotAssignment.Seen(0, 0, 1)),
                                             nowMs,
                                             false))
                             .orThrow()
