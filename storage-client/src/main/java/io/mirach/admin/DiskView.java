@@ -17,6 +17,8 @@ import java.util.UUID;
  * @param stuck why replicas that have to leave find no place
  * @param usedBytes taken by Mirach's own files
  * @param availableBytes free on its file system
+ * @param deviceClass by which pools choose it
+ * @param liveBytes what the groups store of which it is a member, as their leaders last told
  */
 public record DiskView(
         String node,
@@ -31,7 +33,9 @@ public record DiskView(
         Optional<String> stuck,
         long capacityBytes,
         long usedBytes,
-        long availableBytes) {
+        long availableBytes,
+        String deviceClass,
+        long liveBytes) {
     /** What its node makes of it. */
     public enum State {
         SERVING,
@@ -54,6 +58,7 @@ public record DiskView(
         Objects.requireNonNull(device, "device");
         Objects.requireNonNull(state, "state");
         Objects.requireNonNull(reason, "reason");
+        Objects.requireNonNull(deviceClass, "deviceClass");
     }
 
     /** Fails with CONFLICT while it has replicas. */

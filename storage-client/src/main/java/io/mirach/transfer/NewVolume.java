@@ -44,9 +44,10 @@ final class NewVolume {
         this.sizeBytes = sizeBytes;
     }
 
-    ChosenVolume create() throws InterruptedException {
+    ChosenVolume create(Optional<String> pool) throws InterruptedException {
         VolumeLabels labels = new VolumeLabels(VolumeLabels.DEFAULT_PROJECT, Map.of(TAG, mark));
-        CreateVolumeRequest request = new CreateVolumeRequest(name, sizeBytes, 0, false, labels);
+        CreateVolumeRequest request =
+                new CreateVolumeRequest(name, sizeBytes, 0, false, labels, Optional.empty(), pool);
         supervisor.leaves(
                 "the unfinished volume " + name + " may still be there; remove it: " + removal());
         if (Thread.currentThread().isInterrupted()) {

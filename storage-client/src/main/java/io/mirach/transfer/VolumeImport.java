@@ -1,6 +1,7 @@
 package io.mirach.transfer;
 
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.pool.PoolClient;
 import io.mirach.config.WrittenSize;
 import io.mirach.model.Attachment;
 import io.mirach.model.Block;
@@ -26,12 +27,14 @@ public final class VolumeImport {
      * @param file as the user wrote it; - for standard input
      * @param sizeBytes of the volume; by default that of the disk in the file
      * @param format by default the file's name decides
+     * @param pool of a new volume
      */
     public record Order(
             String file,
             String volume,
             Optional<Long> sizeBytes,
             Optional<String> format,
+            Optional<String> pool,
             boolean dryRun) {}
 
     private final Order order;
@@ -235,6 +238,7 @@ public final class VolumeImport {
     private long unpackedBytes(ImageSource source, Compression packed)
             throws IOException, InterruptedException {
         checkNameIsFree();
+        order.pool().ifPresent(new PoolClient(cluster.get())::one);
         supervisor.tell(
                 "unpacking " + file + " once to see how large the disk is (or give --size)");
         LongConsumer measuring = supervisor.meter("unpacked", 0);
@@ -315,6 +319,13 @@ public final class VolumeImport {
                     header.sizeBytes(),
                     connection -> target(connection.chosen()).fill(connection, stream));
         }
+        if (order.pool().isPresent()
+                && !order.pool().get().equals(cluster.get().volume(name).pool())) {
+            throw new MirachException(
+                            ErrorCode.INVALID_ARGUMENT,
+                            "volume " + name + " lies in another pool, and stays there")
+                    .withRemedy("leave --pool out");
+        }
         BackupTarget target = target(ChosenVolume.lookUp(cluster.get(), name));
         String from = header.base().get().snapshot();
         if (order.dryRun()) {
@@ -350,7 +361,8 @@ public final class VolumeImport {
         NewVolume volume = new NewVolume(cluster.get(), supervisor, name, sizeBytes);
         try {
             try (VolumeConnection connection =
-                    VolumeConnection.attached(volume.create(), Attachment.Mode.READ_WRITE)) {
+                    VolumeConnection.attached(
+                            volume.create(order.pool()), Attachment.Mode.READ_WRITE)) {
                 filling.fill(connection);
             }
             volume.keep();

@@ -8,6 +8,7 @@ import io.mirach.cli.ByteSize;
 import io.mirach.cli.CliContext;
 import io.mirach.cli.ExitCode;
 import io.mirach.cli.MirachCommand;
+import io.mirach.cli.PoolName;
 import io.mirach.cli.TimeSpan;
 import io.mirach.model.NvmeAddress;
 import io.mirach.model.Volume;
@@ -116,6 +117,13 @@ final class BenchCommand implements Callable<Integer> {
     Optional<String> gateway = Optional.empty();
 
     @Option(
+            names = "--pool",
+            paramLabel = "POOL",
+            converter = PoolName.class,
+            description = "The pool of the temporary volume.")
+    Optional<String> pool = Optional.empty();
+
+    @Option(
             names = "--jobs",
             paramLabel = "JOB,...",
             description =
@@ -213,6 +221,9 @@ final class BenchCommand implements Callable<Integer> {
                     "--overwrite goes with --uri or --native VOLUME",
                     "leave it out: a temporary volume holds no data");
         }
+        if (pool.isPresent() && named) {
+            throw invalid("--pool chooses where the temporary volume lies", "leave it out");
+        }
         if (gateway.isPresent() && (named || nativeVolume.isPresent())) {
             throw invalid("--gateway chooses who serves the temporary volume", "leave it out");
         }
@@ -233,6 +244,7 @@ final class BenchCommand implements Callable<Integer> {
                 checkedNvme(),
                 overwrite,
                 gateway,
+                pool,
                 jobs.map(LoadJob::parseList).orElse(LoadJob.DEFAULTS),
                 time("--runtime", runtime, 1),
                 time("--warmup", warmUp, 0),

@@ -23,6 +23,7 @@ record BenchRequest(
         Optional<Nvme> nvme,
         boolean overwrite,
         Optional<String> gateway,
+        Optional<String> pool,
         List<LoadJob> jobs,
         Duration runtime,
         Duration warmUp,

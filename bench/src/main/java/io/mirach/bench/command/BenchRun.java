@@ -221,7 +221,7 @@ final class BenchRun {
             end.leaves(
                     "a temporary volume may still be there; remove it with: "
                             + made.removalByHand());
-            made.create(request.regionBytes());
+            made.create(request.regionBytes(), request.pool());
             name = made.name();
         }
         if (request.isNative()) {

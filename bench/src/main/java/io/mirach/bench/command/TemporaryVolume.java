@@ -11,6 +11,7 @@ import io.mirach.admin.VolumeView;
 import io.mirach.cli.Progress;
 import io.mirach.model.Attachment;
 import io.mirach.model.Volume;
+import io.mirach.model.VolumeLabels;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.time.Duration;
@@ -52,10 +53,12 @@ final class TemporaryVolume {
     }
 
     /** Returns once every placement group knows it. */
-    void create(long sizeBytes) throws InterruptedException {
+    void create(long sizeBytes, Optional<String> pool) throws InterruptedException {
         // Before the answer: an unknown outcome must be cleaned up too.
         created = true;
-        admin.createVolume(new CreateVolumeRequest(name, sizeBytes, 0));
+        admin.createVolume(
+                new CreateVolumeRequest(
+                        name, sizeBytes, 0, false, VolumeLabels.NONE, Optional.empty(), pool));
         VolumeView volume =
                 progress.watch(
                         () -> admin.volume(name),

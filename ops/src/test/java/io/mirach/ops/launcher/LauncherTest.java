@@ -275,6 +275,8 @@ class LauncherTest {
                 List.of(
                         "# data-dirs: [/a]\ndata-dirs: [/a, '/b,]', \"/c #\"] # or /d, /e\nendpoints: [x, y]\n",
                         "data-dirs:\r\n  - /a\r\n\r\n#  - /x\r\n  - /b,c\r\n  - /d\r\nendpoints:\r\n  - x\r\n",
+                        "device-classes:\n  /a: x\ndata-dirs:\n- /a\n- /b\n- /c\ndevice-class: y\n",
+                        "data-dirs: [/a, /b, /c]\ndevice-classes: {/a: x, /b: y}\n",
                         "data-dirs:\n  [/a,\n  /b,\n  /c,\n  ]\n",
                         "{\"name\": \"n\", \"data-dirs\":[\"/a\",\"/b\",\"/c\"], \"endpoints\": [\"x\"]}")) {
             assertThat(startNode(three, 8192))

@@ -1,5 +1,7 @@
 package io.mirach.admin.backup;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import io.mirach.model.Pool;
 import io.mirach.model.VolumeName;
 import java.util.Optional;
 
@@ -10,6 +12,7 @@ import java.util.Optional;
  * @param atMs the newest backup that was taken until then
  * @param name of the new volume; else as in the backup
  * @param project of the new volume; else as in the backup
+ * @param pool of the new volume; else as in the backup
  */
 public record BackupRestoreRequest(
         String store,
@@ -17,15 +20,28 @@ public record BackupRestoreRequest(
         Optional<Long> atMs,
         Optional<Long> number,
         Optional<String> name,
-        Optional<String> project) {
+        Optional<String> project,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> pool) {
     public BackupRestoreRequest {
         VolumeName.check(store);
         VolumeName.check(source);
         name.ifPresent(VolumeName::check);
         project.ifPresent(VolumeName::check);
+        pool.ifPresent(named -> Pool.checkName("pool", named));
         if (atMs.isPresent() && number.isPresent()) {
             throw new IllegalArgumentException(
                     "name a backup by its time or by its number, not by both");
         }
+    }
+
+    /** Into the pool that the backup names. */
+    public BackupRestoreRequest(
+            String store,
+            String source,
+            Optional<Long> atMs,
+            Optional<Long> number,
+            Optional<String> name,
+            Optional<String> project) {
+        this(store, source, atMs, number, name, project, Optional.empty());
     }
 }

@@ -1,5 +1,7 @@
 package io.mirach.admin.backup;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import io.mirach.model.Pool;
 import io.mirach.model.VolumeName;
 import java.util.Objects;
 import java.util.Optional;
@@ -10,6 +12,7 @@ import java.util.Optional;
  * @param source a chain's id, or the name of its volume
  * @param prefix goes before the names of new volumes
  * @param project of new volumes; else as in the backups
+ * @param pool of new volumes; else as in the backups
  * @param failBack use the volumes that are here already. Their content is kept as snapshots
  */
 public record StandbyRequest(
@@ -17,12 +20,14 @@ public record StandbyRequest(
         String source,
         Optional<String> prefix,
         Optional<String> project,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> pool,
         Boolean failBack) {
     public StandbyRequest {
         VolumeName.check(store);
         VolumeName.check(source);
         prefix.ifPresent(VolumeName::check);
         project.ifPresent(VolumeName::check);
+        pool.ifPresent(named -> Pool.checkName("pool", named));
         failBack = Objects.requireNonNullElse(failBack, false);
     }
 }

@@ -9,11 +9,13 @@ import io.mirach.admin.backup.BackupPaths;
 import io.mirach.admin.backup.BackupRestoreRequest;
 import io.mirach.admin.backup.RestoreView;
 import io.mirach.admin.backup.StoredChainView;
+import io.mirach.admin.pool.PoolClient;
 import io.mirach.cli.ByteSize;
 import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.ExitCode;
 import io.mirach.cli.MirachCommand;
 import io.mirach.cli.Moment;
+import io.mirach.cli.PoolName;
 import io.mirach.cli.Wording;
 import io.mirach.model.Volume;
 import io.mirach.model.backup.Backup;
@@ -89,6 +91,13 @@ final class BackupRestoreCommand extends ChangeCommand {
     Optional<String> project = Optional.empty();
 
     @Option(
+            names = "--pool",
+            paramLabel = "POOL",
+            converter = PoolName.class,
+            description = "Of the new volume. Default: as in the backup.")
+    Optional<String> pool = Optional.empty();
+
+    @Option(
             names = "--all",
             description = "Every volume of the store, under its own name. It may be repeated.")
     boolean all;
@@ -152,9 +161,9 @@ final class BackupRestoreCommand extends ChangeCommand {
 
     private void toFile(Path target) throws InterruptedException {
         Arguments.require(
-                name.isEmpty() && project.isEmpty() && !noWait && !api.curl,
+                name.isEmpty() && project.isEmpty() && pool.isEmpty() && !noWait && !api.curl,
                 "--file makes no volume",
-                "leave out NEW, --project, --no-wait and --curl");
+                "leave out NEW, --project, --pool, --no-wait and --curl");
         FileRestore restore = new FileRestore(spec, target, force);
         String address =
                 Arguments.isAddress(store())
@@ -180,7 +189,7 @@ final class BackupRestoreCommand extends ChangeCommand {
 
     private BackupRestoreRequest body(String volume) {
         return Arguments.checked(
-                () -> new BackupRestoreRequest(store(), volume, atMs, number, name, project));
+                () -> new BackupRestoreRequest(store(), volume, atMs, number, name, project, pool));
     }
 
     @Override
@@ -223,7 +232,8 @@ final class BackupRestoreCommand extends ChangeCommand {
                                         .findFirst()),
                 number,
                 name,
-                project);
+                project,
+                pool);
     }
 
     /**
@@ -242,6 +252,7 @@ final class BackupRestoreCommand extends ChangeCommand {
 
     @Override
     protected String check(AdminClient admin) {
+        pool.ifPresent(new PoolClient(admin)::one);
         BackupClient client = new BackupClient(admin);
         if (all) {
             return "restore from "

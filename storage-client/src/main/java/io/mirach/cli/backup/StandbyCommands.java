@@ -9,6 +9,7 @@ import io.mirach.admin.backup.StandbyRequest;
 import io.mirach.admin.backup.StandbyView;
 import io.mirach.admin.backup.StoredChainView;
 import io.mirach.cli.ChangeCommand;
+import io.mirach.cli.PoolName;
 import io.mirach.cli.ReadCommand;
 import io.mirach.cli.Table;
 import io.mirach.cli.Wording;
@@ -152,6 +153,13 @@ final class StandbyCommands {
         Optional<String> project = Optional.empty();
 
         @Option(
+                names = "--pool",
+                paramLabel = "POOL",
+                converter = PoolName.class,
+                description = "Of the new volumes. Default: as in the backups.")
+        Optional<String> pool = Optional.empty();
+
+        @Option(
                 names = "--fail-back",
                 description =
                         "Overwrite the volumes that are here already. Snapshots keep their own content.")
@@ -173,6 +181,7 @@ final class StandbyCommands {
                                     meant.name(),
                                     prefix,
                                     project,
+                                    pool,
                                     failBack));
         }
 

@@ -37,7 +37,10 @@ import picocli.CommandLine.Parameters;
 public final class DiskCommands {
     @Command(
             name = "ls",
-            description = "List the disks.",
+            description = {
+                "List the disks.",
+                "LIVE is the data of their replicas. USED also has logs, and space that is not yet given back."
+            },
             footer = {"", "Examples:", "  mirach disk ls", "  mirach disk ls node-3 -o json"})
     static final class Ls extends ReadCommand<List<DiskView>> {
         @Parameters(paramLabel = "NODE", arity = "0..1", description = "Only those of this node.")
@@ -67,6 +70,8 @@ public final class DiskCommands {
                             ">SIZE",
                             ">USED",
                             ">FREE",
+                            ">LIVE",
+                            "CLASS",
                             "ID");
             for (DiskView disk : disks) {
                 boolean measured = disk.capacityBytes() > 0;
@@ -80,6 +85,8 @@ public final class DiskCommands {
                         measured ? ByteSize.format(disk.capacityBytes()) : "",
                         measured ? ByteSize.format(disk.usedBytes()) : "",
                         measured ? ByteSize.format(disk.availableBytes()) : "",
+                        measured ? ByteSize.format(disk.liveBytes()) : "",
+                        disk.deviceClass(),
                         idOf(disk));
             }
             table.print(out, "");
@@ -90,7 +97,8 @@ public final class DiskCommands {
             name = "add",
             description = {
                 "Take an empty folder of a node into use, while the node serves.",
-                "Mount the disk first. Replicas then move to it by themselves."
+                "Mount the disk first. Replicas then move to it by themselves.",
+                "It gets the class that the node's configuration file gives it now."
             },
             footer = {"", "Example:", "  mirach disk add node-3 /disks/4"})
     static final class Add extends ChangeCommand {
@@ -129,7 +137,8 @@ public final class DiskCommands {
                                 disk.described() + " is added, but its state is " + disk.state())
                         .withRemedy("mirach status");
             }
-            out.println(Printable.line(disk.described() + " serves"));
+            out.println(
+                    Printable.line(disk.described() + " serves, with class " + disk.deviceClass()));
         }
     }
 

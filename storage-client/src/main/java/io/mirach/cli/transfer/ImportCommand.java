@@ -4,6 +4,7 @@ import io.mirach.cli.ApiOptions;
 import io.mirach.cli.ByteSize;
 import io.mirach.cli.ExitCode;
 import io.mirach.cli.MirachCommand;
+import io.mirach.cli.PoolName;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.transfer.VolumeImport;
@@ -71,6 +72,13 @@ final class ImportCommand implements Callable<Integer> {
     Optional<String> format = Optional.empty();
 
     @Option(
+            names = "--pool",
+            paramLabel = "POOL",
+            converter = PoolName.class,
+            description = "Of the new volume. Default: the pool 'default'.")
+    Optional<String> pool = Optional.empty();
+
+    @Option(
             names = "--dry-run",
             description = "Check file and cluster and say what would be done; change nothing.")
     boolean dryRun;
@@ -85,6 +93,7 @@ final class ImportCommand implements Callable<Integer> {
                                 name,
                                 size.map(text -> ByteSize.parse("--size", text)),
                                 format,
+                                pool,
                                 dryRun),
                         api::client,
                         supervisor);

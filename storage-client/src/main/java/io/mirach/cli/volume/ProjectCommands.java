@@ -6,6 +6,7 @@ import io.mirach.admin.ProjectView;
 import io.mirach.admin.Routes;
 import io.mirach.cli.ByteSize;
 import io.mirach.cli.ChangeCommand;
+import io.mirach.cli.PoolName;
 import io.mirach.cli.ReadCommand;
 import io.mirach.cli.Table;
 import io.mirach.cli.TimeSpan;
@@ -143,6 +144,7 @@ public final class ProjectCommands {
         @Option(
                 names = "--max-bytes-in",
                 paramLabel = "POOL=SIZE|none",
+                converter = PoolName.class,
                 description = "The same within one pool; 0 bars it from the pool. May be repeated.")
         Map<String, String> maxBytesIn = new TreeMap<>();
 
@@ -171,11 +173,7 @@ public final class ProjectCommands {
 
         private QuotaChange body() {
             Map<String, Long> inPools = new TreeMap<>();
-            maxBytesIn.forEach(
-                    (pool, text) ->
-                            inPools.put(
-                                    VolumeCommands.checkedName(pool),
-                                    size("--max-bytes-in", text)));
+            maxBytesIn.forEach((pool, text) -> inPools.put(pool, size("--max-bytes-in", text)));
             return new QuotaChange(
                     maxBytes.map(t -> size("--max-bytes", t)),
                     maxVolumes.map(t -> count("--max-volumes", t)),

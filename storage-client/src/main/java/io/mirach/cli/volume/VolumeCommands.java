@@ -9,12 +9,15 @@ import io.mirach.admin.ParentView;
 import io.mirach.admin.PlatformClient;
 import io.mirach.admin.Routes;
 import io.mirach.admin.VolumeView;
+import io.mirach.admin.pool.PoolClient;
 import io.mirach.cli.ByteSize;
 import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.HostPaths;
 import io.mirach.cli.ListCommand;
+import io.mirach.cli.PoolName;
 import io.mirach.cli.Table;
 import io.mirach.cli.Wording;
+import io.mirach.model.Pool;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
 import io.mirach.model.VolumeName;
@@ -25,6 +28,7 @@ import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
@@ -97,6 +101,13 @@ public final class VolumeCommands {
                         "How the volume is cut; a power of two from 64KiB to 16MiB. Default: 4MiB.")
         String extentSize = "";
 
+        @Option(
+                names = "--pool",
+                paramLabel = "POOL",
+                converter = PoolName.class,
+                description = "Where it lies, for life. Default: the pool 'default'.")
+        Optional<String> pool = Optional.empty();
+
         @Option(names = "--strict-reads", description = STRICT_READS)
         boolean strictReads;
 
@@ -128,7 +139,13 @@ public final class VolumeCommands {
             }
             try {
                 return new CreateVolumeRequest(
-                        name, sizeBytes, (int) extentBytes, strictReads, wanted);
+                        name,
+                        sizeBytes,
+                        (int) extentBytes,
+                        strictReads,
+                        wanted,
+                        Optional.empty(),
+                        pool);
             } catch (IllegalArgumentException e) {
                 throw new MirachException(ErrorCode.INVALID_ARGUMENT, e.getMessage(), e)
                         .withRemedy(
@@ -155,6 +172,7 @@ public final class VolumeCommands {
                 throw new MirachException(
                         ErrorCode.VOLUME_EXISTS, "there is a volume '" + name + "' already");
             }
+            pool.ifPresent(new PoolClient(client)::one);
             return "create volume " + name + " of " + ByteSize.format(body.sizeBytes());
         }
 
@@ -181,7 +199,7 @@ public final class VolumeCommands {
             name = "ls",
             description = {
                 "List the volumes.",
-                "STORED is what their blocks take on each of three nodes, as of a few seconds ago; a"
+                "STORED is what their blocks take in each replica, as of a few seconds ago; a"
                         + " dash while a part of it is not known."
             },
             footer = {
@@ -215,6 +233,10 @@ public final class VolumeCommands {
             if (labelled) {
                 headings.addAll(List.of("PROJECT", "TAGS"));
             }
+            boolean pooled = volumes.stream().anyMatch(v -> !v.pool().equals(Pool.DEFAULT));
+            if (pooled) {
+                headings.add("POOL");
+            }
             boolean mapped = volumes.stream().anyMatch(v -> !v.hosts().isEmpty());
             if (mapped) {
                 headings.add("HOSTS");
@@ -240,6 +262,9 @@ public final class VolumeCommands {
                 if (labelled) {
                     cells.add(v.labels().project());
                     cells.add(LabelOptions.wording(v.labels()));
+                }
+                if (pooled) {
+                    cells.add(v.pool());
                 }
                 if (mapped) {
                     cells.add(

@@ -13,6 +13,7 @@ import io.mirach.cli.ByteSize;
 import io.mirach.cli.HostPaths;
 import io.mirach.cli.ReadCommand;
 import io.mirach.cli.Wording;
+import io.mirach.model.Pool;
 import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
 import java.util.Optional;
@@ -72,6 +73,9 @@ final class VolumeShowCommand extends ReadCommand<VolumeShowCommand.Shown> {
         out.println("name              " + v.name());
         out.println("id                " + v.id());
         out.println("state             " + v.state());
+        if (!v.pool().equals(Pool.DEFAULT)) {
+            out.println("pool              " + v.pool());
+        }
         out.println(
                 "size              "
                         + ByteSize.format(v.sizeBytes())
@@ -84,7 +88,7 @@ final class VolumeShowCommand extends ReadCommand<VolumeShowCommand.Shown> {
         out.println(
                 "stored            "
                         + (v.allocatedBytes().isPresent()
-                                ? VolumeCommands.stored(v) + ", on three nodes each"
+                                ? VolumeCommands.stored(v) + ", in each replica"
                                 : "not known at the moment; see 'mirach status'"));
         out.println(
                 "encryption        "

@@ -27,9 +27,11 @@ class DiskCommandsTest extends CliOnFakeServer {
                 replicas,
                 0,
                 Optional.empty(),
+                1 << 30,
                 0,
                 0,
-                0);
+                "nvme",
+                7 << 20);
     }
 
     private CliRun drainUntil(DiskView last) {
@@ -73,5 +75,13 @@ class DiskCommandsTest extends CliOnFakeServer {
         assertThat(run("disk", "add", "node-3", "/disks/4").err()).contains("CONFLICT", "FAILED");
         assertThat(run("disk", "add", "node-3", "disks/4").err())
                 .contains("INVALID_ARGUMENT", "absolute");
+    }
+
+    @Test
+    void addAndListTellTheClass() {
+        DiskView added = disk(ID, DiskView.State.SERVING, false, 1);
+        server.on("POST " + DISKS, added).on("GET " + DISKS, List.of(added));
+        assertThat(run("disk", "add", "node-3", "/disks/4").out()).contains("with class nvme");
+        assertThat(run("disk", "ls", "node-3").out()).containsPattern("7(.0)? ?MiB +nvme");
     }
 }

@@ -3,7 +3,6 @@ package io.mirach.server.admin;
 import io.mirach.admin.ClusterView;
 import io.mirach.admin.StatusView;
 import io.mirach.client.transport.NodeConnections;
-import io.mirach.model.Pool;
 import io.mirach.model.trust.Caller;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.admin.access.AuditAdmin;
@@ -247,7 +246,7 @@ public final class ClusterAdmin {
     }
 
     FollowerAdmin followerAdmin() {
-        return new FollowerAdmin(backupDesk(), () -> slots.in(Pool.DEFAULT));
+        return new FollowerAdmin(backupDesk(), slots::in);
     }
 
     KeyAdmin keyAdmin() {

@@ -258,7 +258,8 @@ final class DirKeeper implements AutoCloseable {
                                 disk.sight().device(),
                                 disk.sight().fileSystem(),
                                 State.UNUSED,
-                                reason));
+                                reason,
+                                disks.classOf(disk.path().toString())));
             }
         }
         return reports;
@@ -285,13 +286,15 @@ final class DirKeeper implements AutoCloseable {
                             .map(DiskFault::reason)
                             .orElse("It is in none of the node's folders");
         }
+        String path = dir.path().isEmpty() ? place.path() : dir.path();
         return new DiskReport(
                 Optional.of(dir.id()),
-                dir.path().isEmpty() ? place.path() : dir.path(),
+                path,
                 dir.device(),
                 holder.map(disk -> disk.sight().fileSystem()).orElse(""),
                 state,
-                reason);
+                reason,
+                disks.classOf(path));
     }
 
     /** Whether a thread may still be at work in a store. */

@@ -71,8 +71,10 @@ final class Disks implements AutoCloseable {
     // Guarded by this. Those of the configuration come first.
     private final Map<Path, Disk> folders = new LinkedHashMap<>();
     private volatile DirRoster roster = DirRoster.EMPTY;
+    private volatile DeviceClasses classes;
 
     Disks(NodeConfig config) {
+        this.classes = config.deviceClasses();
         this.config = config;
         eachTick(() -> all().forEach(Disk::tick));
     }
@@ -240,6 +242,15 @@ final class Disks implements AutoCloseable {
         Disk disk = new Disk(at(path).map(Disk::path).orElse(path));
         folders.put(path.toAbsolutePath().normalize(), disk);
         return disk;
+    }
+
+    String classOf(String folder) {
+        return classes.of(Path.of(folder));
+    }
+
+    /** Takes a new disk's class from the configuration as it is now. Blocks; one call at a time. */
+    void readClassOf(Path folder) {
+        classes = classes.readAgainFor(folder);
     }
 
     boolean isConfigured(Disk disk) {

@@ -42,6 +42,7 @@ final class NewDirs {
         if (known.filter(Disk::isLocked).isPresent()) {
             return inUse(known.get());
         }
+        disks.readClassOf(path);
         Disk disk =
                 known.filter(sound -> sound.fault().isEmpty()).orElseGet(() -> disks.renew(path));
         try {

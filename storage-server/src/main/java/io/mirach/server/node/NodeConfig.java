@@ -48,7 +48,8 @@ public record NodeConfig(
         Duration attachmentTerm,
         Duration trashKeep,
         List<HttpEndpoint> endpoints,
-        SecurityConfig security) {
+        SecurityConfig security,
+        DeviceClasses deviceClasses) {
     public static final int DEFAULT_EVENT_LOOPS = 2;
     public static final Duration DEFAULT_TRASH_KEEP = Duration.ofDays(7);
     static final int MAX_DATA_DIRS = 64;
@@ -189,7 +190,8 @@ public record NodeConfig(
                 AttachmentTerms.DEFAULT_TERM,
                 DEFAULT_TRASH_KEEP,
                 List.of(),
-                SecurityConfig.NONE);
+                SecurityConfig.NONE,
+                DeviceClasses.NONE);
     }
 
     public NodeConfig withAttachmentTerm(Duration term) {
@@ -209,7 +211,8 @@ public record NodeConfig(
                 term,
                 trashKeep,
                 endpoints,
-                security);
+                security,
+                deviceClasses);
     }
 
     public NodeConfig withReplication(Replication changed) {
@@ -229,7 +232,8 @@ public record NodeConfig(
                 attachmentTerm,
                 trashKeep,
                 endpoints,
-                security);
+                security,
+                deviceClasses);
     }
 
     public NodeConfig withEndpoints(List<HttpEndpoint> others) {
@@ -249,7 +253,8 @@ public record NodeConfig(
                 attachmentTerm,
                 trashKeep,
                 others,
-                security);
+                security,
+                deviceClasses);
     }
 
     public NodeConfig with(SecurityConfig changed) {
@@ -269,7 +274,8 @@ public record NodeConfig(
                 attachmentTerm,
                 trashKeep,
                 endpoints,
-                changed);
+                changed,
+                deviceClasses);
     }
 
     private static boolean isRaftPort(NodeAddress raft, int dirs, NodeAddress other) {

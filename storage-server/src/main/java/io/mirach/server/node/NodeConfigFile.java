@@ -9,12 +9,14 @@ import static io.mirach.config.ConfigFile.time;
 import io.mirach.client.transport.LoopConfig;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.config.ConfigFile;
+import io.mirach.model.Pool;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.chunk.ChunkServiceConfig;
 import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.store.StoreConfig;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -26,6 +28,8 @@ import java.util.Optional;
  * <pre>{@code
  * name: node-1
  * data-dirs: [/var/lib/mirach/disk-1]
+ * device-class: ssd                  # of its disks; pools choose by it
+ * device-classes: {/var/lib/mirach/disk-1: nvme}   # of single ones
  * native-address: 10.0.0.1:7481
  * http-address: 10.0.0.1:7480
  * raft-address: 10.0.0.1:7482        # of the first data dir; the others take the ports after it
@@ -71,6 +75,8 @@ public final class NodeConfigFile {
     record Content(
             String name,
             List<String> dataDirs,
+            String deviceClass,
+            Map<String, String> deviceClasses,
             String nativeAddress,
             String httpAddress,
             String raftAddress,
@@ -112,10 +118,10 @@ public final class NodeConfigFile {
     private NodeConfigFile() {}
 
     public static NodeConfig read(Path file) {
-        return ConfigFile.read(file, Content.class, NodeConfigFile::configOf);
+        return ConfigFile.read(file, Content.class, content -> configOf(content, file));
     }
 
-    private static NodeConfig configOf(Content content) {
+    private static NodeConfig configOf(Content content, Path file) {
         Limits limits = Optional.ofNullable(content.limits()).orElse(Limits.NONE);
         Map<String, String> labels = Optional.ofNullable(content.labels()).orElse(Map.of());
         if (labels.values().stream().anyMatch(Objects::isNull)) {
@@ -152,7 +158,43 @@ public final class NodeConfigFile {
                         Optional.ofNullable(content.stateDir())
                                 .map(text -> path("state-dir", text)),
                         Optional.ofNullable(content.auditSyslog())
-                                .map(text -> address("audit-syslog", text))));
+                                .map(text -> address("audit-syslog", text))),
+                classesOf(content, file));
+    }
+
+    private static DeviceClasses classesOf(Content content, Path file) {
+        List<Path> dirs =
+                content.dataDirs().stream()
+                        .map(text -> DeviceClasses.normal(path("data-dirs", text)))
+                        .toList();
+        Map<Path, String> byPath = new HashMap<>();
+        Optional.ofNullable(content.deviceClasses())
+                .orElse(Map.of())
+                .forEach(
+                        (text, name) -> {
+                            Path dir = DeviceClasses.normal(path("device-classes", text));
+                            String key = "device-classes: " + text;
+                            if (!dirs.contains(dir)) {
+                                throw new IllegalArgumentException(key + " is not in data-dirs");
+                            }
+                            if (byPath.put(dir, className(key, required(key, name))) != null) {
+                                throw new IllegalArgumentException(key + " is named twice");
+                            }
+                        });
+        return new DeviceClasses(
+                byPath,
+                className(
+                        "device-class",
+                        Optional.ofNullable(content.deviceClass()).orElse(Pool.DEFAULT_CLASS)),
+                Optional.of(file));
+    }
+
+    private static String className(String key, String name) {
+        try {
+            return Pool.checkName("class", name);
+        } catch (IllegalArgumentException malformed) {
+            throw new IllegalArgumentException(key + ": " + malformed.getMessage(), malformed);
+        }
     }
 
     private static List<HttpEndpoint> endpoints(String text) {

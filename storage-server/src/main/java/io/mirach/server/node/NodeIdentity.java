@@ -408,7 +408,8 @@ final class NodeIdentity implements AutoCloseable {
                 place.path(),
                 config.raftAddressOf(place.portOffset()),
                 sight.capacityBytes(),
-                sight.availableBytes());
+                sight.availableBytes(),
+                disks.classOf(place.path()));
     }
 
     DataDir asDataDir(DirRoster.Entry dir) {

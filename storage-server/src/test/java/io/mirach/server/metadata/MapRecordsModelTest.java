@@ -4,11 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
+import io.mirach.model.Layout;
 import io.mirach.model.Origin;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Pool;
 import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
+import io.mirach.protocol.Json;
+import io.mirach.protocol.cluster.ClusterDelta;
 import io.mirach.raft.LogPosition;
 import io.mirach.server.Seeds;
 import io.mirach.server.placement.WholePlan;
@@ -46,6 +50,9 @@ class MapRecordsModelTest {
                 map.log(new LevelCommand.Raising(ClusterLevel.MAP_IN_PARTS, dirs)).orThrow();
                 map.log(new LevelCommand.Raised(ClusterLevel.MAP_IN_PARTS, dirs)).orThrow();
             }
+            if (entry > 200 && entry % 7 == 0) {
+                changeLayout(random);
+            }
             if (random.nextBoolean()) {
                 WholePlan.due(map.image(), entry * 2000L).forEach(map::take);
                 WholePlan.ofVolumes(map.image()).forEach(map::take);
@@ -59,6 +66,22 @@ class MapRecordsModelTest {
             }
         }
         assertThat(stored.keySet()).anyMatch(key -> key.startsWith("snapshot/"));
+    }
+
+    private void changeLayout(Random random) {
+        ClusterImage before = map.image();
+        Pool pool = MetaFixtures.pool("pool-" + random.nextInt(3), Optional.of(random.nextLong(9)));
+        map.log(new LayoutCommand.SetPool(Layout.of(before).pool(pool.name()), pool)).orThrow();
+        map.log(new LayoutCommand.SetLevelling(Layout.Levelling.values()[random.nextInt(3)]))
+                .orThrow();
+        map.log(MetaFixtures.addGroup(pool, before.placementGroups().size())).orThrow();
+        ClusterDelta sent =
+                Json.mapper()
+                        .convertValue(
+                                Json.mapper()
+                                        .valueToTree(ClusterDelta.between(before, map.image())),
+                                ClusterDelta.class);
+        assertThat(sent.applyTo(before)).isEqualTo(map.image());
     }
 
     private void checkRecords(int pieceBytes) {
@@ -82,6 +105,8 @@ class MapRecordsModelTest {
                                 .flatMap(volume -> volume.snapshots().stream())
                                 .filter(Snapshot::visible)
                                 .count());
+        assertThat(image.bytesByPool().getOrDefault(Pool.DEFAULT, 0L))
+                .isEqualTo(image.volumes().useOf(VolumeLabels.DEFAULT_PROJECT).bytes());
         List<Volume> existing = all.stream().filter(Volume::exists).toList();
         assertThat(image.volumes().existing()).isEqualTo(existing.size());
         assertThat(image.volumes().existingBytes())

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.LayerId;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Pool;
 import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
@@ -60,6 +61,20 @@ class MetaRebuildTest {
     void aCreationDoesNotGetTheVolumeThatHasItsId() {
         Volume found = adopted(MetaFixtures.after(MetaFixtures.form(), MetaFixtures.create("a")));
         assertThat(found.project()).startsWith("recovered-");
+    }
+
+    @Test
+    void poolsAndTheirGroupsStay() {
+        Pool fast = MetaFixtures.pool("fast", Optional.of(5L));
+        BackupSite site = new BackupSite(1);
+        site.log(new LayoutCommand.SetPool(Optional.empty(), fast)).orThrow();
+        site.log(MetaFixtures.addGroup(fast, 3)).orThrow();
+        ClusterImage map = rebuilt(site.state, Optional.empty()).image().orElseThrow();
+        assertThat(
+                        map.layout()
+                                .orElseThrow()
+                                .poolOf(map.placementGroups().get(new PlacementGroupId(4))))
+                .isEqualTo(fast);
     }
 
     @Test

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.mirach.model.Epoch;
 import io.mirach.model.LayerId;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Pool;
 import io.mirach.model.Slot;
 import io.mirach.model.VolumeId;
 import io.mirach.model.trust.Grant;
@@ -141,6 +142,9 @@ final class RandomCommands {
                                     List.of(),
                                     List.of(),
                                     NUMBERS[random.nextInt(NUMBERS.length)]));
+        } else if (type == Pool.class && random.nextInt(8) > 0) {
+            return Json.mapper()
+                    .valueToTree(MetaFixtures.pool(TEXTS[random.nextInt(2)], Optional.empty()));
         } else if (MetaCommand.class.isAssignableFrom(type)) {
             List<JsonSubTypes.Type> fitting =
                     kinds().stream().filter(kind -> type.isAssignableFrom(kind.value())).toList();

@@ -3,13 +3,17 @@ package io.mirach.server.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mirach.admin.DataDirView;
+import io.mirach.admin.NodeInitRequest;
 import io.mirach.client.transport.LoopConfig;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -149,5 +153,45 @@ class NodeConfigFileTest {
         assertThatThrownBy(() -> NodeConfigFile.read(folder.resolve("none.yaml")))
                 .hasMessageContaining("does not exist");
         assertThatThrownBy(() -> read("")).isInstanceOf(MirachException.class);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "device-class: NVMe | device-class: a class name",
+                "device-classes: {/data/one: a b} | /data/one: a class name",
+                "device-classes: {/data/one: } | /data/one",
+                "device-classes: {/data/on: ssd} | /data/on is not in data-dirs",
+                "device-classes: {/data/one: a, /data/one/: b} | named twice",
+                "device-classes: ssd | device-classes"
+            })
+    void aMistakeInTheClassesIsNamed(String line, String message) {
+        assertThatThrownBy(() -> read(GOOD + line))
+                .isInstanceOf(MirachException.class)
+                .hasMessageContaining(message);
+    }
+
+    @Test
+    void anAddedDiskGetsItsClassFromTheFileAsItIsNow() throws IOException {
+        String both = GOOD.replace("/data", folder.toString());
+        String two = Files.createDirectory(folder.resolve("two")).toString();
+        NodeConfig first = read(both.replace(", " + two, "") + "device-class: ssd");
+        try (NodeIdentity node = NodeIdentity.open(first)) {
+            node.initialise(
+                    new NodeInitRequest(
+                            new UUID(1, 1), new UUID(1, 2), List.of(new UUID(0, 1)), List.of(), 4));
+            NewDirs dirs = new NewDirs(first, node, id -> false);
+            Files.writeString(folder.resolve("node.yaml"), both + "device-clas: nvme");
+            assertThatThrownBy(() -> dirs.prepare(two)).hasMessageContaining("device-clas");
+            assertThat(Path.of(two)).isEmptyDirectory();
+
+            NodeConfig next =
+                    read(both + "device-class: hdd\ndevice-classes: {" + two + "/./: nvme}");
+            dirs.prepare(two);
+            assertThat(node.disks().classOf(two)).isEqualTo("nvme");
+            assertThat(next.deviceClasses().of(Path.of(two))).isEqualTo("nvme");
+            assertThat(node.view().dataDirs()).map(DataDirView::deviceClass).containsExactly("ssd");
+        }
     }
 }

@@ -9,12 +9,15 @@ import io.mirach.admin.backup.StandbyView;
 import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.admin.backup.work.Problems;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.Layout;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Pool;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeName;
 import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.BackupStore;
+import io.mirach.model.backup.SavedVolume;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.backup.BackupPlan;
@@ -31,7 +34,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -43,12 +46,12 @@ public final class FollowerAdmin {
     private static final long OPEN_MS = 20_000;
 
     private final BackupDesk desk;
-    private final Supplier<List<PlacementGroupId>> slots;
+    private final Function<String, List<PlacementGroupId>> slots;
 
     /**
-     * @param slots for a new volume
+     * @param slots for a new volume, by its pool
      */
-    public FollowerAdmin(BackupDesk desk, Supplier<List<PlacementGroupId>> slots) {
+    public FollowerAdmin(BackupDesk desk, Function<String, List<PlacementGroupId>> slots) {
         this.desk = desk;
         this.slots = slots;
     }
@@ -91,7 +94,8 @@ public final class FollowerAdmin {
                                         backup,
                                         Optional.empty(),
                                         request.name().orElse(backup.volume().name()),
-                                        tenant.or(request::project))));
+                                        tenant.or(request::project),
+                                        request.pool())));
         return desk.reports().restore(follower);
     }
 
@@ -184,7 +188,8 @@ public final class FollowerAdmin {
                                                     ? oldVolume(backup, name, request.project())
                                                     : Optional.empty(),
                                             name,
-                                            request.project()));
+                                            request.project(),
+                                            request.pool()));
                         });
         Follower follower = follow(store.name(), true, targets);
         return desk.reports().standby(follower);
@@ -209,7 +214,11 @@ public final class FollowerAdmin {
     }
 
     private BackupChange.Target target(
-            Backup backup, Optional<VolumeId> existing, String name, Optional<String> project) {
+            Backup backup,
+            Optional<VolumeId> existing,
+            String name,
+            Optional<String> project,
+            Optional<String> pool) {
         if (!VolumeName.isValid(name)) {
             throw new MirachException(
                     ErrorCode.INVALID_ARGUMENT, "'" + name + "' is too long for a volume's name");
@@ -219,7 +228,26 @@ public final class FollowerAdmin {
                 existing,
                 name,
                 project.orElse(backup.volume().labels().project()),
-                slots.get());
+                existing.isPresent()
+                        ? List.of()
+                        : slots.apply(
+                                poolFor(
+                                        backup.volume(),
+                                        pool,
+                                        Layout.of(desk.leader().readyImage()))));
+    }
+
+    /** Never falls back to the default pool, which may protect the volume less. */
+    static String poolFor(SavedVolume saved, Optional<String> asked, Layout layout) {
+        String pool = asked.or(saved::pool).orElse(Pool.DEFAULT);
+        if (asked.isEmpty() && layout.pool(pool).isEmpty()) {
+            throw new MirachException(
+                            ErrorCode.NO_SUCH_POOL,
+                            "volume %s was in pool '%s', which this cluster does not have"
+                                    .formatted(saved.name(), pool))
+                    .withRemedy("make it with 'mirach pool create', or name another with --pool");
+        }
+        return pool;
     }
 
     private Follower follow(String store, boolean standby, List<BackupChange.Target> targets) {

@@ -2,6 +2,8 @@ package io.mirach.server.admin.leader;
 
 import io.mirach.admin.DiskView;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.PlacementGroup;
+import io.mirach.model.Replica;
 import io.mirach.model.ReplicaSet;
 import io.mirach.model.StorageNode;
 import io.mirach.server.cluster.DiskReport;
@@ -27,13 +29,20 @@ public final class DiskReports {
     private final Set<UUID> raftGroups = new HashSet<>();
     private final Map<UUID, Integer> replicas = new HashMap<>();
     private final Map<UUID, Integer> leaving = new HashMap<>();
+    private final Map<UUID, Long> liveBytes = new HashMap<>();
     private final Map<UUID, String> stuck;
 
     public DiskReports(ClusterImage image, NodeObservations seen, Outlook outlook) {
         this.image = image;
         this.seen = seen;
         raftGroups.add(image.metaGroupId());
-        image.placementGroups().values().forEach(group -> raftGroups.add(group.raftGroupId()));
+        for (PlacementGroup group : image.placementGroups().values()) {
+            raftGroups.add(group.raftGroupId());
+            long bytes = seen.disks().liveBytes(group.raftGroupId()).orElse(0L);
+            for (Replica member : group.replicaSet().replicas()) {
+                liveBytes.merge(member.dataDir(), bytes, Long::sum);
+            }
+        }
         for (ReplicaSet set : image.replicaSets().toList()) {
             set.holders().forEach(holder -> replicas.merge(holder.dataDir(), 1, Integer::sum));
             set.move().ifPresent(move -> leaving.merge(move.from().dataDir(), 1, Integer::sum));
@@ -104,7 +113,9 @@ public final class DiskReports {
                 Optional.ofNullable(stuck.get(dir)),
                 usage.map(DirUsage::capacityBytes).orElse(0L),
                 usage.map(DirUsage::usedBytes).orElse(0L),
-                usage.map(DirUsage::availableBytes).orElse(0L));
+                usage.map(DirUsage::availableBytes).orElse(0L),
+                report.map(DiskReport::deviceClass).orElse(""),
+                liveBytes.getOrDefault(dir, 0L));
     }
 
     private static DiskView unused(StorageNode node, DiskReport disk) {
@@ -121,6 +132,8 @@ public final class DiskReports {
                 Optional.empty(),
                 0,
                 0,
+                0,
+                disk.deviceClass(),
                 0);
     }
 

@@ -45,7 +45,7 @@ final class RunChanges {
                             own,
                             chain.terms(),
                             atMs,
-                            SavedVolume.of(volume),
+                            SavedVolume.of(volume, edit.image().poolOf(volume)),
                             set.stream().filter(other -> !other.equals(own)).toList(),
                             schedule.rules(),
                             lockedUntilMs,
