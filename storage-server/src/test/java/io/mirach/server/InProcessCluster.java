@@ -192,7 +192,8 @@ public final class InProcessCluster implements AutoCloseable {
     }
 
     public ClusterView init() {
-        return admin().initCluster(new InitRequest(httpAddresses(), httpAddresses().size()));
+        int onePerDir = size() * config(0).dataDirs().size();
+        return admin().initCluster(new InitRequest(httpAddresses(), onePerDir));
     }
 
     /** An admin client that asks the nodes in order. */

@@ -3,6 +3,7 @@ package io.mirach.ops.chaos;
 import io.mirach.cli.CliClock;
 import io.mirach.cli.ExitCode;
 import io.mirach.ops.chaos.cluster.Cluster;
+import io.mirach.ops.chaos.cluster.ZonedPool;
 import io.mirach.ops.chaos.fault.Fault;
 import io.mirach.ops.chaos.fault.Faults;
 import io.mirach.ops.chaos.members.MembersCommand;
@@ -96,9 +97,15 @@ final class ChaosCommand implements Callable<Integer> {
     @Option(
             names = "--nodes",
             paramLabel = "N",
+            description = "Storage nodes. Default and minimum: 3, or 6 with five replicas.")
+    Optional<Integer> nodes = Optional.empty();
+
+    @Option(
+            names = "--replicas",
+            paramLabel = "N",
             defaultValue = "3",
-            description = "Storage nodes, 3 or more. Default: ${DEFAULT-VALUE}.")
-    int nodes;
+            description = "3, or 5 for a pool in three zones. Default: ${DEFAULT-VALUE}.")
+    int replicas;
 
     @Option(
             names = "--disks",
@@ -159,8 +166,20 @@ final class ChaosCommand implements Callable<Integer> {
         return report.passed() ? ExitCode.OK.number() : ExitCode.FAILED.number();
     }
 
+    private boolean isZoned() {
+        return replicas == ZonedPool.REPLICAS;
+    }
+
+    private int nodeCount() {
+        return nodes.orElse(isZoned() ? ZonedPool.MIN_NODES : 3);
+    }
+
     private ChaosSettings settings() {
-        if (length.isNegative() || strikes < 0 || nodes < 3) {
+        if (isZoned() ? nodeCount() < ZonedPool.MIN_NODES : replicas != 3) {
+            throw new MirachException(
+                    ErrorCode.INVALID_ARGUMENT, "--replicas must be 3, or 5 with 6 or more nodes");
+        }
+        if (length.isNegative() || strikes < 0 || nodeCount() < 3) {
             throw new MirachException(
                     ErrorCode.INVALID_ARGUMENT,
                     "--seconds, --minutes and --strikes must be 0 or more, --nodes 3 or more");
@@ -176,9 +195,10 @@ final class ChaosCommand implements Callable<Integer> {
                 seed.orElseGet(() -> ThreadLocalRandom.current().nextLong(Integer.MAX_VALUE)),
                 length.time(),
                 strikes,
-                nodes,
+                nodeCount(),
                 disks,
                 Math.max(3, 2 * disks),
+                isZoned(),
                 closed,
                 workload,
                 chosen,
@@ -228,7 +248,8 @@ final class ChaosCommand implements Callable<Integer> {
                 + " --faults "
                 + faults
                 + " --nodes "
-                + nodes
+                + nodeCount()
+                + (isZoned() ? " --replicas " + replicas : "")
                 + " --disks "
                 + disks
                 + (closed ? " --closed" : "");

@@ -149,6 +149,9 @@ final class ChaosRun {
     }
 
     private List<Violation> breakIt(Cluster started) throws InterruptedException {
+        if (settings.zoned()) {
+            started.spreadOverZones();
+        }
         List<Fault> faults = new ArrayList<>();
         for (Fault fault : settings.faults()) {
             Optional<String> why = unsuited(fault).or(() -> fault.unavailable(started));

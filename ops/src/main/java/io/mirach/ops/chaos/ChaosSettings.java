@@ -15,6 +15,7 @@ import java.util.List;
  * @param nodes storage nodes, 3 or more
  * @param disks data dirs of each node
  * @param placementGroups in which the blocks lie
+ * @param zoned see {@link Cluster#spreadOverZones}
  * @param closed see {@link Cluster#startClosed}
  * @param workload see {@link Workloads}
  * @param faults that strike in turn; none is a run without faults
@@ -28,6 +29,7 @@ record ChaosSettings(
         int nodes,
         int disks,
         int placementGroups,
+        boolean zoned,
         boolean closed,
         String workload,
         List<Fault> faults,

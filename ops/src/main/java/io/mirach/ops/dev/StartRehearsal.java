@@ -104,7 +104,7 @@ public final class StartRehearsal {
             AdminClient node = new AdminClient(List.of(HttpEndpoint.parse(address)));
             await(() -> !node.node().name().isEmpty(), "a node to answer");
         }
-        command("cluster", "init");
+        command("cluster", "init", "--placement-groups", "3");
         inBackground("gateway", "start", "--config", folder + "/gateway.yaml");
         AdminClient admin = new AdminClient(HttpEndpoint.parseList(settings.endpoints()));
         await(() -> !admin.gateways().isEmpty(), "the gateway to be known to the cluster");

@@ -102,6 +102,7 @@ class ChaosIT {
                         3,
                         1,
                         3,
+                        false,
                         closed,
                         workload,
                         faults,

@@ -128,7 +128,7 @@ class ClosedClusterIT {
                             .replace("N", "" + node));
         }
         IntStream.rangeClosed(1, 3).forEach(node -> awaitFile("state-" + node + "/admin.sock"));
-        List<String> joins = printed(asRoot(1, "cluster init"));
+        List<String> joins = printed(asRoot(1, "cluster init --placement-groups 3"));
         asRoot(2, joins.get(0));
         asRoot(3, joins.get(1));
         mirach(printed(asRoot(3, "user add alice --role admin")).get(0)).run(LIMIT);

@@ -7,12 +7,12 @@ import io.mirach.admin.NodeDutyRequest;
 import io.mirach.admin.NodeSummary;
 import io.mirach.admin.PgView;
 import io.mirach.admin.StatusView;
-import io.mirach.admin.VerificationOrder;
 import io.mirach.admin.VerificationView;
 import io.mirach.admin.VerificationView.Verdict;
 import io.mirach.admin.access.AccessClient;
 import io.mirach.cli.CliClock;
 import io.mirach.model.Volume;
+import io.mirach.model.VolumeLabels;
 import io.mirach.model.trust.AuditHead;
 import io.mirach.ops.chaos.history.Violation;
 import io.mirach.protocol.HttpEndpoint;
@@ -46,8 +46,6 @@ public final class Cluster implements AutoCloseable {
 
     public static final int MAX_DIRS_PER_NODE = 4;
 
-    // Afterwards it is ordered anew: a replica that was restarted knows nothing of it.
-    private static final Duration COMPARISON_LIMIT = Duration.ofSeconds(20);
     private static final Duration LOOK_INTERVAL = Duration.ofMillis(50);
     private static final Duration ADMIN_READ_LIMIT = Duration.ofSeconds(3);
 
@@ -64,6 +62,7 @@ public final class Cluster implements AutoCloseable {
     // Of a closed cluster, once it is formed.
     private volatile Optional<Credentials> administrator = Optional.empty();
     private volatile AdminClient admin;
+    private boolean zoned;
 
     /** With one data dir for each node. */
     public Cluster(
@@ -209,14 +208,24 @@ public final class Cluster implements AutoCloseable {
         return IntStream.rangeClosed(1, nodes.size()).mapToObj(network::httpAddress).toList();
     }
 
+    /** Before the start: volumes are to lie in a {@link ZonedPool}. */
+    public void spreadOverZones() {
+        zoned = true;
+        nodes.forEach(node -> node.setZone(ZonedPool.zoneOf(node)));
+    }
+
+    public boolean isZoned() {
+        return zoned;
+    }
+
     /** Starts the nodes, forms an open cluster of them, and waits until it serves. */
     public void start() throws InterruptedException {
         nodes.forEach(ClusterNode::start);
         for (ClusterNode node : nodes) {
             awaitAnswer(node);
         }
-        admin.initCluster(new InitRequest(endpoints(), placementGroups));
-        awaitServing();
+        admin.initCluster(new InitRequest(endpoints(), zoned ? 1 : placementGroups));
+        finishStart();
     }
 
     /** The same with keys, TLS and an audit log. Guests keep LUKS on what they mount. */
@@ -226,8 +235,15 @@ public final class Cluster implements AutoCloseable {
         for (ClusterNode node : nodes) {
             await(node.name() + " to answer", () -> !node.adminSocket().node().initialised());
         }
-        administrator = Optional.of(Joining.found(nodes, placementGroups));
+        administrator = Optional.of(Joining.found(nodes, zoned ? 1 : placementGroups));
         admin = clientOf(endpoints());
+        finishStart();
+    }
+
+    private void finishStart() throws InterruptedException {
+        if (zoned) {
+            ZonedPool.create(this, placementGroups);
+        }
         awaitServing();
     }
 
@@ -266,11 +282,15 @@ public final class Cluster implements AutoCloseable {
 
     /** Waits until all nodes are up and every placement group has a leader. */
     public void awaitServing() throws InterruptedException {
+        awaitServing(placementGroupCount());
+    }
+
+    void awaitServing(int groups) throws InterruptedException {
         await(
                 "all nodes to be up and every placement group to be led",
                 () -> {
                     StatusView status = admin.status();
-                    return status.pgs().total() >= placementGroups
+                    return status.pgs().total() >= groups
                             && status.pgs().unserved() == 0
                             && status.nodes().stream()
                                     .allMatch(node -> node.state() == NodeSummary.State.UP);
@@ -291,7 +311,15 @@ public final class Cluster implements AutoCloseable {
 
     public void createVolume(String name, long sizeBytes, int extentBytes)
             throws InterruptedException {
-        admin.createVolume(new CreateVolumeRequest(name, sizeBytes, extentBytes));
+        admin.createVolume(
+                new CreateVolumeRequest(
+                        name,
+                        sizeBytes,
+                        extentBytes,
+                        false,
+                        VolumeLabels.NONE,
+                        Optional.empty(),
+                        zoned ? Optional.of(ZonedPool.NAME) : Optional.empty()));
         await(
                 "volume " + name + " to be known to every placement group",
                 () -> admin.volume(name).state() == Volume.State.AVAILABLE);
@@ -310,12 +338,17 @@ public final class Cluster implements AutoCloseable {
     }
 
     public int placementGroupCount() {
-        return placementGroups;
+        return firstGroupInUse() - 1 + placementGroups;
+    }
+
+    /** This placement group and all later ones hold the workload's blocks. */
+    public int firstGroupInUse() {
+        return zoned ? 2 : 1;
     }
 
     /** The node that leads one of the placement groups that hold blocks, drawn at random. */
     public ClusterNode someLeader(Random random) throws InterruptedException {
-        return awaitLeader(1 + random.nextInt(placementGroups));
+        return awaitLeader(firstGroupInUse() + random.nextInt(placementGroups));
     }
 
     public ClusterNode awaitLeader(int group) throws InterruptedException {
@@ -331,7 +364,7 @@ public final class Cluster implements AutoCloseable {
 
     /** One of the placement groups that hold blocks, drawn at random. */
     public PgView someGroup(Random random) throws InterruptedException {
-        return group(1 + random.nextInt(placementGroups));
+        return group(firstGroupInUse() + random.nextInt(placementGroups));
     }
 
     public PgView group(int group) throws InterruptedException {
@@ -351,7 +384,7 @@ public final class Cluster implements AutoCloseable {
      */
     public List<Violation> compareReplicas() throws InterruptedException {
         List<Violation> found = new ArrayList<>();
-        for (int group = 1; group <= placementGroups; group++) {
+        for (int group = 1; group <= placementGroupCount(); group++) {
             VerificationView view = compareReplicas(group);
             if (view.verdict() != Verdict.EQUAL) {
                 found.add(
@@ -370,43 +403,7 @@ public final class Cluster implements AutoCloseable {
 
     /** Of one group: EQUAL, DIFFERENT or DAMAGED. */
     public VerificationView compareReplicas(int group) throws InterruptedException {
-        return new Comparison(group).await();
-    }
-
-    /** Of one group's replicas; ordered anew until it ends with every replica compared. */
-    private final class Comparison {
-        private final int group;
-        private Optional<VerificationOrder> order = Optional.empty();
-        private Optional<VerificationView> view = Optional.empty();
-        private long orderedNanos;
-
-        Comparison(int group) {
-            this.group = group;
-        }
-
-        VerificationView await() throws InterruptedException {
-            Cluster.this.await(
-                    "the replicas of placement group " + group + " to be compared",
-                    this::isDone,
-                    () -> view.map(VerificationView::toString).orElse("nothing is known"));
-            return view.orElseThrow();
-        }
-
-        private boolean isDone() {
-            if (order.isEmpty()) {
-                view = Optional.empty();
-                order = Optional.of(admin.verify(group));
-                orderedNanos = clock.nanoTime();
-            }
-            VerificationView now = admin.verification(order.orElseThrow());
-            view = Optional.of(now);
-            boolean whole = now.settled() && now.verdict() != Verdict.INCOMPLETE;
-            boolean late = clock.nanoTime() - orderedNanos > COMPARISON_LIMIT.toNanos();
-            if (!whole && (now.settled() || late)) {
-                order = Optional.empty();
-            }
-            return whole;
-        }
+        return new Comparison(this, group).await();
     }
 
     private Optional<ClusterNode> leaderOf(int group) {

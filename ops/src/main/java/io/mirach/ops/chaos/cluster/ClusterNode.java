@@ -154,6 +154,16 @@ public final class ClusterNode {
         }
     }
 
+    /** Before its first start. */
+    void setZone(String zone) {
+        try {
+            Files.writeString(
+                    config, Files.readString(config).replace("zone: chaos", "zone: " + zone));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
     /** From its next start on, a copy of a few MiB takes seconds and several rounds. */
     public void slowDownCopies(boolean slow) {
         String usual = "limits: {";

@@ -60,7 +60,7 @@ final class DamagedStore {
 
     /** Does the damage, has clients read what is damaged, and waits until all is well again. */
     String strike(Damage damage) throws InterruptedException {
-        int group = 1 + scene.random().nextInt(cluster.placementGroupCount());
+        int group = cluster.someGroup(scene.random()).id();
         scene.needed(RegistersWorkload.class).fill(new PlacementGroupId(group), BEYOND_LOG_BYTES);
         victim.stop();
         Set<Long> blocks = damage.strike(victim.dataDir().resolve("store"));

@@ -15,6 +15,8 @@ public final class Faults {
                 KillNodes.leader(),
                 KillNodes.majority(),
                 KillNodes.all(),
+                Outage.ofZone(),
+                Outage.ofTwoNodes(),
                 PowerLoss.ofOne(),
                 PowerLoss.ofAll(),
                 new StopLeader(),

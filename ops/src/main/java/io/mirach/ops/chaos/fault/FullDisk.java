@@ -99,7 +99,9 @@ final class FullDisk implements Fault {
     private static Set<Integer> groupsOf(Cluster cluster, Set<String> nodes)
             throws InterruptedException {
         Set<Integer> found = new TreeSet<>();
-        for (int group = 1; group <= cluster.placementGroupCount(); group++) {
+        for (int group = cluster.firstGroupInUse();
+                group <= cluster.placementGroupCount();
+                group++) {
             if (cluster.group(group).members().stream()
                     .map(PgView.Member::node)
                     .anyMatch(nodes::contains)) {

@@ -145,7 +145,7 @@ final class Pulse implements AutoCloseable {
             while (line.find()) {
                 anySeen = true;
                 int group = Integer.parseInt(line.group(1));
-                if (!struckGroups.contains(group)) {
+                if (group >= cluster.firstGroupInUse() && !struckGroups.contains(group)) {
                     Seen fresh = new Seen(line.group(2), now);
                     Seen last = before.getOrDefault(group, fresh);
                     longest = Math.max(longest, now - last.sinceNanos());

@@ -1,0 +1,48 @@
+package io.mirach.ops.chaos.cluster;
+
+import io.mirach.admin.VerificationOrder;
+import io.mirach.admin.VerificationView;
+import io.mirach.admin.VerificationView.Verdict;
+import java.time.Duration;
+import java.util.Optional;
+
+/** Of one group's replicas; ordered anew until it ends with every replica compared. */
+final class Comparison {
+    // Afterwards it is ordered anew: a replica that was restarted knows nothing of it.
+    private static final Duration COMPARISON_LIMIT = Duration.ofSeconds(20);
+
+    private final Cluster cluster;
+    private final int group;
+    private Optional<VerificationOrder> order = Optional.empty();
+    private Optional<VerificationView> view = Optional.empty();
+    private long orderedNanos;
+
+    Comparison(Cluster cluster, int group) {
+        this.cluster = cluster;
+        this.group = group;
+    }
+
+    VerificationView await() throws InterruptedException {
+        cluster.await(
+                "the replicas of placement group " + group + " to be compared",
+                this::isDone,
+                () -> view.map(VerificationView::toString).orElse("nothing is known"));
+        return view.orElseThrow();
+    }
+
+    private boolean isDone() {
+        if (order.isEmpty()) {
+            view = Optional.empty();
+            order = Optional.of(cluster.admin().verify(group));
+            orderedNanos = cluster.clock().nanoTime();
+        }
+        VerificationView now = cluster.admin().verification(order.orElseThrow());
+        view = Optional.of(now);
+        boolean whole = now.settled() && now.verdict() != Verdict.INCOMPLETE;
+        boolean late = cluster.clock().nanoTime() - orderedNanos > COMPARISON_LIMIT.toNanos();
+        if (!whole && (now.settled() || late)) {
+            order = Optional.empty();
+        }
+        return whole;
+    }
+}
