@@ -49,6 +49,7 @@ public record ErrorView(String code, String detail, String remedy) {
                     NO_SUCH_GATEWAY,
                     NO_SUCH_ACCESS,
                     NO_SUCH_DISK,
+                    NO_SUCH_POOL,
                     NO_SUCH_BACKUP,
                     NO_SUCH_KEY,
                     NOT_ATTACHED ->

@@ -18,6 +18,8 @@ import java.util.UUID;
  * @param move a replica that is being moved
  * @param scrub when its replicas were last proven to be well
  * @param recovery the last time that it was recovered with possible loss
+ * @param pool empty for the meta group
+ * @param liveBytes what each replica stores; empty until its leader has counted
  */
 public record PgView(
         int id,
@@ -29,7 +31,9 @@ public record PgView(
         List<Member> members,
         Optional<Move> move,
         Scrub scrub,
-        Optional<Recovery> recovery) {
+        Optional<Recovery> recovery,
+        Optional<String> pool,
+        Optional<Long> liveBytes) {
     /** What to think of a placement group. */
     public enum Condition {
         CREATING,
@@ -51,6 +55,33 @@ public record PgView(
         Objects.requireNonNull(scrub, "scrub");
         // Nodes of before do not tell.
         recovery = Objects.requireNonNullElse(recovery, Optional.empty());
+    }
+
+    /** As a release without pools tells it. */
+    public PgView(
+            int id,
+            UUID raftGroupId,
+            Condition state,
+            Optional<String> leader,
+            long term,
+            long appliedIndex,
+            List<Member> members,
+            Optional<Move> move,
+            Scrub scrub,
+            Optional<Recovery> recovery) {
+        this(
+                id,
+                raftGroupId,
+                state,
+                leader,
+                term,
+                appliedIndex,
+                members,
+                move,
+                scrub,
+                recovery,
+                Optional.empty(),
+                Optional.empty());
     }
 
     /** One that never lost its majority for good. */

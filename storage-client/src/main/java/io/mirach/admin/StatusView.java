@@ -1,6 +1,7 @@
 package io.mirach.admin;
 
 import io.mirach.admin.access.SecurityView;
+import io.mirach.admin.pool.LevellingView;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -16,6 +17,7 @@ import java.util.stream.Stream;
  * @param security empty if it runs one below level 3
  * @param hosts the orders to offer volumes over NVMe/TCP, by volume
  * @param backups empty below level 4
+ * @param levelling empty if the meta leader runs a release below level 4
  */
 public record StatusView(
         Health health,
@@ -32,7 +34,8 @@ public record StatusView(
         Optional<UpgradeView> upgrade,
         Optional<SecurityView> security,
         List<HostOrderView> hosts,
-        Optional<Backups> backups) {
+        Optional<Backups> backups,
+        Optional<LevellingView> levelling) {
     /** Worst of all reasons. */
     public enum Health {
         OK,
@@ -56,7 +59,7 @@ public record StatusView(
         hosts = hosts == null ? List.of() : List.copyOf(hosts);
     }
 
-    /** Without host orders and backups. */
+    /** Without host orders, backups and levelling. */
     public StatusView(
             Health health,
             List<Reason> reasons,
@@ -86,6 +89,7 @@ public record StatusView(
                 upgrade,
                 security,
                 List.of(),
+                Optional.empty(),
                 Optional.empty());
     }
 
@@ -134,7 +138,8 @@ public record StatusView(
                 Optional.of(known),
                 security,
                 hosts,
-                backups);
+                backups,
+                levelling);
     }
 
     public StatusView with(SecurityView known) {
@@ -153,7 +158,28 @@ public record StatusView(
                 upgrade,
                 Optional.of(known),
                 hosts,
-                backups);
+                backups,
+                levelling);
+    }
+
+    public StatusView with(LevellingView known) {
+        return new StatusView(
+                health,
+                reasons,
+                clusterId,
+                metaLeader,
+                mapVersion,
+                capacity,
+                nodes,
+                pgs,
+                volumes,
+                gateways,
+                attachments,
+                upgrade,
+                security,
+                hosts,
+                backups,
+                Optional.of(known));
     }
 
     public StatusView with(Backups known) {
@@ -172,7 +198,8 @@ public record StatusView(
                 upgrade,
                 security,
                 hosts,
-                Optional.of(known));
+                Optional.of(known),
+                levelling);
     }
 
     /**
@@ -264,6 +291,7 @@ public record StatusView(
                 upgrade,
                 security,
                 hosts,
-                backups);
+                backups,
+                levelling);
     }
 }

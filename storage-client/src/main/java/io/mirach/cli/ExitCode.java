@@ -49,6 +49,7 @@ public enum ExitCode {
                     NO_SUCH_GATEWAY,
                     NO_SUCH_ACCESS,
                     NO_SUCH_DISK,
+                    NO_SUCH_POOL,
                     NO_SUCH_BACKUP,
                     NO_SUCH_KEY,
                     NO_SUCH_PLACEMENT_GROUP ->

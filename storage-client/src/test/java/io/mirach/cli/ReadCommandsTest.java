@@ -214,7 +214,7 @@ class ReadCommandsTest extends CliOnFakeServer {
                         node-2  /d/2      10 GiB  5 GiB    0 B  100%  FULL: writes stopped
                         total   -         20 GiB  9 GiB  5 GiB   75%  -
 
-                        volumes provisioned: 10 GiB (thin; each stored block takes its size on three nodes)
+                        volumes provisioned: 10 GiB (thin; each stored block takes its size in every replica)
                         warning: node-2 /d/2 is full: delete volumes ('mirach volume rm NAME --now', 'mirach trash purge NAME') or make its disk larger
                         """);
     }
@@ -324,8 +324,8 @@ class ReadCommandsTest extends CliOnFakeServer {
         assertThat(run("pg", "ls").out())
                 .isEqualTo(
                         """
-                        PG   STATE     LEADER  TERM  APPLIED  SCRUBBED   MEMBERS
-                        pg1  DEGRADED  node-1     4     1234  3 d, soon  node-1 (leader), node-2 (34 behind), \
+                        PG   STATE     LEADER  TERM  APPLIED  POOL  LIVE  SCRUBBED   MEMBERS
+                        pg1  DEGRADED  node-1     4     1234  -        -  3 d, soon  node-1 (leader), node-2 (34 behind), \
                         node-3 (needs backfill), node-7 (backfill 43 %, 12 MiB/s, 3 min left), \
                         node-4 (unreachable), node-6 (lost), node-5
                         """);

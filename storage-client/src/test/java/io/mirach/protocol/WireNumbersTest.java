@@ -34,7 +34,8 @@ class WireNumbersTest {
                                 + " INTERNAL=84 CONFLICT=85 INVALID_CONFIG=86"
                                 + " PRECONDITION_FAILED=87 FORBIDDEN=88 UNAUTHENTICATED=89"
                                 + " NO_SUCH_BACKUP=100 NO_SUCH_KEY=101 BACKUP_DAMAGED=102"
-                                + " STORE_FAILED=103 KEY_UNAVAILABLE=104 NO_BACKUP_WORKER=105");
+                                + " STORE_FAILED=103 KEY_UNAVAILABLE=104 NO_BACKUP_WORKER=105"
+                                + " NO_SUCH_POOL=106");
     }
 
     @Test

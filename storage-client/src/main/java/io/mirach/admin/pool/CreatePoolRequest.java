@@ -3,6 +3,7 @@ package io.mirach.admin.pool;
 import io.mirach.model.HasDefault;
 import io.mirach.model.Pool;
 import java.util.Objects;
+import java.util.Optional;
 
 /**
  * A new pool.
@@ -14,5 +15,18 @@ public record CreatePoolRequest(String name, Integer replicas, @HasDefault PoolS
         Pool.checkName("pool", name);
         replicas = Objects.requireNonNullElse(replicas, Pool.DEFAULT_REPLICAS);
         settings = Objects.requireNonNullElse(settings, PoolSettings.NONE);
+    }
+
+    /** Fails with IllegalArgumentException if it describes none. */
+    public Pool pool() {
+        return settings.applyTo(
+                new Pool(
+                        name,
+                        Pool.DEFAULT_CLASS,
+                        replicas,
+                        Pool.Domain.NODE,
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty()));
     }
 }

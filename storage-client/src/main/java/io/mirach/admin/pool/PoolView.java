@@ -14,7 +14,8 @@ import java.util.Optional;
  * @param ready whether volumes can be created in it
  * @param maxBytes the quota on the sum of the volumes' sizes: the pool's, or for a tenant that of
  *     its project in this pool
- * @param totalBytes what it could hold if its disks were empty; at most the quotas
+ * @param totalBytes what it could hold if its disks were empty; at most the quotas. Empty for
+ *     callers who may not see the free space, as is {@code freeBytes}
  * @param freeBytes what can still be written; at most what the volumes' sizes leave of the quotas.
  *     Pools of one class share it
  * @param provisionedBytes the sum of the sizes of the caller's volumes in it
@@ -29,6 +30,6 @@ public record PoolView(
         boolean followsDisks,
         boolean ready,
         Optional<Long> maxBytes,
-        long totalBytes,
-        long freeBytes,
+        Optional<Long> totalBytes,
+        Optional<Long> freeBytes,
         long provisionedBytes) {}

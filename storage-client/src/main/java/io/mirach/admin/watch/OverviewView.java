@@ -2,6 +2,7 @@ package io.mirach.admin.watch;
 
 import io.mirach.admin.AdviceView;
 import io.mirach.admin.StatusView;
+import io.mirach.admin.pool.LevellingView;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -12,13 +13,15 @@ import java.util.OptionalLong;
  * @param problems the worst first
  * @param load of the last 10 s; empty if it was not measured
  * @param cluster empty for a tenant
+ * @param levelling empty for a tenant
  */
 public record OverviewView(
         StatusView.Health health,
         List<Problem> problems,
         Optional<LoadView> load,
         Volumes volumes,
-        Optional<Cluster> cluster) {
+        Optional<Cluster> cluster,
+        Optional<LevellingView> levelling) {
     /**
      * @param degraded those whose health is WARN
      * @param unserved those whose health is ERROR

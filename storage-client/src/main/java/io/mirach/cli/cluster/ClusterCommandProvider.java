@@ -13,6 +13,8 @@ public final class ClusterCommandProvider implements CommandProvider {
                 new ClusterCommands(),
                 new NodeCommands(),
                 new DiskCommands(),
+                new PoolCommands(),
+                new LevellingCommands(),
                 new CanLoseCommand(),
                 new AdviseCommand(),
                 new PgCommands(),

@@ -60,7 +60,7 @@ public final class ClusterCommands {
                 names = "--placement-groups",
                 paramLabel = "N",
                 defaultValue = "0",
-                description = "How many to create. Default: the cluster chooses.")
+                description = "A fixed number for the default pool. Default: it follows the disks.")
         int placementGroups;
 
         @Option(

@@ -61,7 +61,7 @@ public final class DfCommand extends ReadCommand<DfView> {
         out.println(
                 "volumes provisioned: "
                         + ByteSize.format(df.provisionedBytes())
-                        + " (thin; each stored block takes its size on three nodes)");
+                        + " (thin; each stored block takes its size in every replica)");
         for (DfView.Row row : df.rows()) {
             if (row.fill() != DfView.Fill.OK) {
                 out.println(

@@ -4,6 +4,7 @@ import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.PgView;
 import io.mirach.admin.Routes;
+import io.mirach.cli.ByteSize;
 import io.mirach.cli.MirachCommand;
 import io.mirach.cli.ReadCommand;
 import io.mirach.cli.Table;
@@ -38,6 +39,7 @@ public final class PgCommands {
                         + " are not served from a member, and repaired from another one.",
                 "A group that had lost its majority for good and was recovered shows when; see 'mirach"
                         + " pg recover'.",
+                "LIVE: what each replica stores.",
                 "SCRUBBED: how long ago every block was read and found intact, and the members"
                         + " were found equal, as of 'scrub-every' of the nodes."
             },
@@ -61,7 +63,16 @@ public final class PgCommands {
         @Override
         protected void print(List<PgView> pgs, PrintWriter out) {
             Table table =
-                    new Table("PG", "STATE", "LEADER", ">TERM", ">APPLIED", "SCRUBBED", "MEMBERS");
+                    new Table(
+                            "PG",
+                            "STATE",
+                            "LEADER",
+                            ">TERM",
+                            ">APPLIED",
+                            "POOL",
+                            ">LIVE",
+                            "SCRUBBED",
+                            "MEMBERS");
             for (PgView pg : pgs) {
                 table.row(
                         pg.id() == 0 ? "meta" : "pg" + pg.id(),
@@ -69,6 +80,8 @@ public final class PgCommands {
                         pg.leader().orElse(""),
                         pg.term(),
                         pg.appliedIndex(),
+                        pg.pool().orElse(""),
+                        pg.liveBytes().map(ByteSize::format).orElse(""),
                         pg.id() == 0 ? "" : scrubbed(pg.scrub()),
                         pg.members().stream().map(Ls::member).collect(Collectors.joining(", ")));
             }

@@ -7,6 +7,7 @@ import io.mirach.admin.GatewayView;
 import io.mirach.admin.NodeSummary;
 import io.mirach.admin.Routes;
 import io.mirach.admin.StatusView;
+import io.mirach.admin.pool.LevellingView;
 import io.mirach.cli.ByteSize;
 import io.mirach.cli.ExitCode;
 import io.mirach.cli.HostPaths;
@@ -38,6 +39,8 @@ import picocli.CommandLine.Option;
             "  mirach status -o json | jq -r .health"
         })
 public final class StatusCommand extends ReadCommand<StatusView> {
+    private static final int MOVES_SHOWN = 3;
+
     @Option(names = "--detail", description = "Name every replica that something is wrong with.")
     boolean detail;
 
@@ -157,6 +160,7 @@ public final class StatusCommand extends ReadCommand<StatusView> {
                         + (pgs.degraded() > 0 ? ", " + pgs.degraded() + " degraded" : "")
                         + (pgs.unserved() > 0 ? ", " + pgs.unserved() + " NOT SERVED" : ""));
         pgs.copying().ifPresent(copying -> out.println("  copying      " + copying(copying)));
+        status.levelling().ifPresent(view -> printLevelling(view, out));
         out.println(
                 "  volumes      "
                         + volumes.total()
@@ -174,6 +178,13 @@ public final class StatusCommand extends ReadCommand<StatusView> {
                         + ByteSize.format(capacity.totalBytes())
                         + " raw");
         status.backups().ifPresent(backups -> out.println("  backups      " + backups(backups)));
+    }
+
+    private static void printLevelling(LevellingView view, PrintWriter out) {
+        LevellingCommands.summary(view).ifPresent(text -> out.println("  levelling    " + text));
+        view.moving().stream()
+                .limit(MOVES_SHOWN)
+                .forEach(move -> out.println("               " + LevellingCommands.wording(move)));
     }
 
     private static String backups(StatusView.Backups backups) {

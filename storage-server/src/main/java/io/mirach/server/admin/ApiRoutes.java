@@ -36,6 +36,7 @@ final class ApiRoutes {
         OwnRoutes.add(routes);
         ClusterRoutes.add(routes);
         DiskRoutes.add(routes.about("Disks"));
+        PoolRoutes.add(routes.about("Pools"));
         WatchRoutes.add(routes.about("Watching"));
         AccessRoutes.add(routes.about("Access"));
         SessionRoutes.add(routes.about("Access"));

@@ -26,6 +26,7 @@ import io.mirach.server.admin.node.DiskAdmin;
 import io.mirach.server.admin.node.NodeAdmin;
 import io.mirach.server.admin.node.RecoveryAdmin;
 import io.mirach.server.admin.node.ScrubAdmin;
+import io.mirach.server.admin.pool.PoolAdmin;
 import io.mirach.server.admin.volume.CloneAdmin;
 import io.mirach.server.admin.volume.Creations;
 import io.mirach.server.admin.volume.EncryptionAdmin;
@@ -182,6 +183,10 @@ public final class ClusterAdmin {
 
     DiskAdmin diskAdmin() {
         return new DiskAdmin(leader, nodeAdmin(), parts.observations(), parts.outlook());
+    }
+
+    PoolAdmin poolAdmin() {
+        return new PoolAdmin(leader, parts.observations(), parts.outlook());
     }
 
     GatewayAdmin gatewayAdmin() {

@@ -45,14 +45,8 @@ final class ClusterRoutes {
                         DfView.class,
                         (admin, request) -> admin.statusAdmin().observedReports().space().df());
         routes.get(Routes.CAPACITY, Permission.SEE_CAPACITY)
-                .named("getCapacity", "Show the space for the caller's volumes")
-                .answers(
-                        CapacityView.class,
-                        (admin, request) ->
-                                admin.statusAdmin()
-                                        .observedReports()
-                                        .space()
-                                        .usable(ApiCallers.of(request).tenant()));
+                .named("getCapacity", "Show the space for the caller's volumes in the default pool")
+                .answers(CapacityView.class, (admin, request) -> admin.poolAdmin().capacity());
         routes.get(Routes.SPACE, Permission.OBSERVE)
                 .named("getSpaceUse", "Show what takes the space")
                 .paged()

@@ -14,6 +14,7 @@ import io.mirach.protocol.cluster.RegisterGateway;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.LeaderView;
+import io.mirach.server.placement.SlotAssignment;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -55,6 +56,7 @@ public final class NodeObservations {
     private final Map<String, HeardGateway> gateways = new HashMap<>();
     private final Map<UUID, Led> leaders = new HashMap<>();
     private final Map<UUID, Long> lastLedNanos = new HashMap<>();
+    private final Set<UUID> neverLed = new HashSet<>();
     private final Map<ClusterSight.Held, String> suspects = new HashMap<>();
     private final Map<ClusterSight.Held, Long> madeAnew = new HashMap<>();
     private final Map<UUID, Long> configurations = new HashMap<>();
@@ -89,6 +91,7 @@ public final class NodeObservations {
         gatewayRuns.clear();
         leaders.clear();
         lastLedNanos.clear();
+        neverLed.clear();
         suspects.clear();
         madeAnew.clear();
         configurations.clear();
@@ -139,6 +142,7 @@ public final class NodeObservations {
             if (status.role() == ReplicaStatus.Role.LEADER) {
                 suspectDistrusted(status);
                 lastLedNanos.put(status.groupId(), now);
+                neverLed.remove(status.groupId());
                 Led led = leaders.get(status.groupId());
                 if (led == null || !led.leader().equals(report.dataDir())) {
                     leaders.put(status.groupId(), new Led(report.dataDir(), now));
@@ -277,6 +281,12 @@ public final class NodeObservations {
     /** A new group has had no time to elect a leader. */
     public synchronized void created(UUID raftGroupId) {
         lastLedNanos.put(raftGroupId, nanoTime.getAsLong());
+        neverLed.add(raftGroupId);
+    }
+
+    /** Whether a group was created a moment ago, and its first leader has not been heard yet. */
+    public synchronized boolean awaitsFirstLeader(UUID raftGroupId) {
+        return neverLed.contains(raftGroupId) && unledMs(raftGroupId) <= SlotAssignment.UNLED_MS;
     }
 
     /** Somebody tries to move a group's leader: it rests anew. */

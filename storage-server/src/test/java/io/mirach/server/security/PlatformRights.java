@@ -1,5 +1,8 @@
 package io.mirach.server.security;
 
+import io.mirach.admin.pool.PoolView;
+import io.mirach.admin.pool.PoolClient;
+import io.mirach.server.store.space.FreeSpace;
 import static io.mirach.server.security.ClosedCluster.codeOf;
 import static io.mirach.server.security.ClosedCluster.done;
 import static io.mirach.server.security.ClosedCluster.read;
@@ -156,8 +159,16 @@ final class PlatformRights {
         driver.createVolume(new CreateVolumeRequest(project + "-db", 3 * MIB, 0));
 
         assertThat(access.capacity()).isEqualTo(new CapacityView(8 * MIB, 5 * MIB, 3 * MIB));
-        assertThat(cluster.access().capacity().totalBytes())
-                .isEqualTo(cluster.admin().df().totals().totalBytes() / 3);
+        CapacityView whole = cluster.access().capacity();
+long disk = cluster.admin().df().totals().totalBytes() / 3;
+// The file system may keep some blocks for root, too.
+assertThat(whole.totalBytes()).isBetween(whole.freeBytes(), disk - FreeSpace.leastReserveBytes(disk));
+assertThat(whole.freeBytes()).isGreaterThan(8 * MIB);
+assertThat(new PoolClient(driver).one("default").freeBytes()).hasValue(5L * MIB);
+PoolView ofUser = new PoolClient(cluster.as(cluster.user(Role.PROJECT_USER, "paula", project))).one("default");
+assertThat(ofUser.provisionedBytes()).isEqualTo(3 * MIB);
+assertThat(ofUser.freeBytes()).isEmpty();
+assertThat(ofUser.totalBytes()).isEmpty();
     }
 
     /** The token lives 8 s, and is renewed until its first end is long past. */

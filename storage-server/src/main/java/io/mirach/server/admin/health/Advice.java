@@ -7,6 +7,7 @@ import io.mirach.admin.StatusView.Health;
 import io.mirach.admin.UpgradeView;
 import io.mirach.admin.watch.Problem;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.Layout;
 import io.mirach.model.NodeDuty;
 import io.mirach.model.Pool;
 import io.mirach.model.StorageNode;
@@ -25,7 +26,6 @@ public final class Advice {
     private final ClusterImage image;
     private final ClusterSight sight;
     private final long replaceAfterMs;
-    private final List<AdviceView.Item> items = new ArrayList<>();
 
     Advice(StatusView status, ClusterImage image, Outlook outlook) {
         this.status = status;
@@ -70,7 +70,19 @@ public final class Advice {
         return problems;
     }
 
+    /** What could be better, and does not count for the health. */
+    List<AdviceView.Item> suggestions() {
+        List<AdviceView.Item> items = new ArrayList<>();
+        status.upgrade().filter(view -> !view.upToDate()).ifPresent(view -> judge(view, items));
+        judgeSpareNodes(items);
+        if (sight.disks().atLevel4()) {
+            items.addAll(new GrowthAdvice(image, sight).items(status.levelling()));
+        }
+        return items;
+    }
+
     AdviceView view() {
+        List<AdviceView.Item> items = new ArrayList<>();
         for (StatusView.Reason reason : status.reasons()) {
             if (reason.code().equals("NODE_DOWN")) {
                 continue; // Below, with what happens by itself.
@@ -86,8 +98,7 @@ public final class Advice {
                         .filter(node -> !needed.contains(node))
                         .toList();
         status.nodes().forEach(node -> absence(node).ifPresent(items::add));
-        status.upgrade().filter(view -> !view.upToDate()).ifPresent(this::judge);
-        judgeSpareNodes();
+        items.addAll(suggestions());
         items.sort(Comparator.comparing(AdviceView.Item::severity).reversed());
         return new AdviceView(items, survivable);
     }
@@ -127,7 +138,7 @@ public final class Advice {
         return Optional.empty();
     }
 
-    private void judge(UpgradeView upgrade) {
+    private static void judge(UpgradeView upgrade, List<AdviceView.Item> items) {
         boolean ready = !upgrade.raising() && upgrade.obstacles().isEmpty();
         items.add(
                 new AdviceView.Item(
@@ -145,8 +156,10 @@ public final class Advice {
                                 .filter(n -> n.duty().takesReplicas(sight.nowMs()))
                                 .filter(n -> sight.up().contains(n.name()))
                                 .count()
-                        >= Pool.DEFAULT_REPLICAS;
-        if (!haveSpare) {
+                        >= mostReplicas();
+        if (!haveSpare
+                || status.reasons().stream()
+                        .anyMatch(reason -> reason.code().equals("REPAIR_STUCK"))) {
             return "if it is gone for good: mirach node add HOST:PORT, for no other node can take"
                     + " its replicas over";
         }
@@ -162,14 +175,21 @@ public final class Advice {
                 + " --for TIME' puts that off";
     }
 
+    private int mostReplicas() {
+        return Layout.of(image).pools().values().stream()
+                .mapToInt(Pool::replicas)
+                .max()
+                .orElseThrow();
+    }
+
     /** With as many nodes as replicas nobody can take over from one that is lost. */
-    private void judgeSpareNodes() {
+    private void judgeSpareNodes(List<AdviceView.Item> items) {
         long inService =
                 image.nodes().values().stream()
                         .map(StorageNode::duty)
                         .filter(duty -> duty.state() == NodeDuty.State.IN_SERVICE)
                         .count();
-        if (inService <= Pool.DEFAULT_REPLICAS && status.health() == Health.OK) {
+        if (inService <= mostReplicas() && status.health() == Health.OK) {
             items.add(
                     new AdviceView.Item(
                             Health.OK,

@@ -11,15 +11,12 @@ import io.mirach.admin.StatusView.Reason;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.DataDir;
 import io.mirach.model.NodeDuty;
-import io.mirach.model.Replica;
-import io.mirach.model.ReplicaSet;
 import io.mirach.model.ShellWord;
 import io.mirach.model.StorageNode;
 import io.mirach.model.Volume;
 import io.mirach.protocol.cluster.EndedExport;
 import io.mirach.server.admin.leader.ClusterReports;
 import io.mirach.server.cluster.NodeObservations;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -117,6 +114,7 @@ final class HealthReport {
                 Optional.empty(),
                 Optional.empty(),
                 whole ? hosts : List.of(),
+                Optional.empty(),
                 Optional.empty());
     }
 
@@ -152,9 +150,6 @@ final class HealthReport {
                         "node " + node.name() + " " + since(node),
                         startCommand(node));
             }
-            if (node.duty() == NodeDuty.State.DRAINING) {
-                judgeDraining(node);
-            }
         }
     }
 
@@ -172,63 +167,6 @@ final class HealthReport {
                                                 + " s: its project, or the volume, may have no"
                                                 + " more",
                                         "mirach project ls; mirach snapshot ls " + volume.name()));
-    }
-
-    private void judgeDraining(NodeSummary node) {
-        List<String> stuck = groupsStuckOn(node.name());
-        if (node.replicas() == 0) {
-            reasons.add(
-                    Health.WARN,
-                    "NODE_DRAINED",
-                    "node " + node.name() + " is empty, as ordered",
-                    "mirach node remove " + node.name());
-        } else if (!stuck.isEmpty()) {
-            reasons.add(
-                    Health.WARN,
-                    "NODE_DRAINING",
-                    "the drain of node "
-                            + node.name()
-                            + " is stuck: every other node in service already has a replica of "
-                            + String.join(" and of ", stuck),
-                    "mirach node add HOST:PORT, or: mirach node drain "
-                            + node.name()
-                            + " --cancel");
-        } else {
-            reasons.add(
-                    Health.WARN,
-                    "NODE_DRAINING",
-                    "node "
-                            + node.name()
-                            + " is being emptied: "
-                            + node.replicas()
-                            + " replicas are left",
-                    "mirach node drain " + node.name());
-        }
-    }
-
-    /** In words: the groups whose replica on this node has no other node to move to. */
-    private List<String> groupsStuckOn(String node) {
-        List<String> groups = new ArrayList<>();
-        if (isStuckOn(node, image.metaReplicas())) {
-            groups.add("the meta group");
-        }
-        long count =
-                image.placementGroups().values().stream()
-                        .filter(group -> isStuckOn(node, group.replicaSet()))
-                        .count();
-        if (count > 0) {
-            groups.add(count + (count == 1 ? " placement group" : " placement groups"));
-        }
-        return groups;
-    }
-
-    /** A node that joins, is down or in maintenance counts as a place: it has its own warning. */
-    private boolean isStuckOn(String node, ReplicaSet group) {
-        List<String> members = group.replicas().stream().map(Replica::node).toList();
-        return members.contains(node)
-                && image.nodes().values().stream()
-                        .filter(other -> other.duty().state() != NodeDuty.State.DRAINING)
-                        .allMatch(other -> members.contains(other.name()));
     }
 
     static String since(NodeSummary node) {

@@ -6,7 +6,6 @@ import io.mirach.admin.GatewayView;
 import io.mirach.admin.NodeSummary;
 import io.mirach.admin.PgView;
 import io.mirach.admin.StatusView;
-import io.mirach.admin.StatusView.Health;
 import io.mirach.admin.watch.OverviewView;
 import io.mirach.admin.watch.Problem;
 import io.mirach.admin.watch.TopologyView;
@@ -56,9 +55,7 @@ public record Overview(
                                         .filter(each -> each.state() == GatewayView.State.UP)
                                         .count(),
                         status.pgs(),
-                        advice.view().items().stream()
-                                .filter(item -> item.severity() == Health.OK)
-                                .toList(),
+                        advice.suggestions(),
                         mayFail(),
                         Forecast.of(reports.space().df(), history.growth()),
                         work.stream().limit(MAX_WORK).toList(),
@@ -68,7 +65,8 @@ public record Overview(
                 shortened(advice.problems()),
                 history.current().map(Sample::total),
                 new VolumeHealth(image, reports).counts(image.volumes()),
-                Optional.of(cluster));
+                Optional.of(cluster),
+                status.levelling());
     }
 
     private Stream<NodeSummary> nodesUp() {

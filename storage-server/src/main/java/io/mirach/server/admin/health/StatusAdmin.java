@@ -17,6 +17,7 @@ import io.mirach.server.admin.leader.ClusterReports;
 import io.mirach.server.admin.leader.DiskReports;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.admin.leader.Outlook;
+import io.mirach.server.admin.pool.LevellingReport;
 import io.mirach.server.cluster.HeartbeatReply;
 import io.mirach.server.cluster.HeartbeatTimes;
 import io.mirach.server.cluster.NodeHeartbeat;
@@ -24,6 +25,8 @@ import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.cluster.StoredBytesSurvey;
 import io.mirach.server.cluster.Upgrade;
 import io.mirach.server.placement.ClusterSight;
+import io.mirach.server.placement.PlacementDriver;
+import io.mirach.server.placement.Prospect;
 import io.mirach.server.placement.Survival;
 import io.mirach.server.time.ClusterClock;
 import java.util.Comparator;
@@ -174,13 +177,19 @@ public final class StatusAdmin {
     }
 
     private StatusView completed(ClusterImage image, StatusView status) {
+        ClusterSight sight = outlook.sight(image);
+        Prospect prospect = PlacementDriver.prospect(image, sight);
         StatusView whole =
-                status.withReasons(
+                status.with(new LevellingReport(image, sight, observations).of(prospect))
+                        .withReasons(new PlacementHealth(image, sight, prospect).reasons())
+                        .withReasons(
                                 new DiskHealth(
                                                 image,
                                                 leader.level().inForce(),
                                                 outlook.replaceAfterMs())
-                                        .of(new DiskReports(image, observations, outlook).all()))
+                                        .of(
+                                                new DiskReports(image, observations, () -> prospect)
+                                                        .all()))
                         .withReasons(ClockHealth.of(clock.time(), clock.differing()))
                         .withReasons(new RecoveredCluster(leader, observations).reasons())
                         .with(upgrade.view())

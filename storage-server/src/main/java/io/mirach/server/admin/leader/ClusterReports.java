@@ -201,11 +201,15 @@ public final class ClusterReports {
             PlacementGroup.State state,
             PgView.Scrub scrub,
             Optional<PgView.Recovery> recovery) {
+        // Asked first: the leader may be heard between the two.
+        boolean isNew = state == PlacementGroup.State.ACTIVE && seen.awaitsFirstLeader(raftGroupId);
         Optional<ReplicaStatus> leader = seen.leader(raftGroupId);
-        Proofs proofs =
+        Optional<PlacementGroup> group =
                 id == 0
-                        ? Proofs.NONE
-                        : Proofs.of(image.placementGroups().get(new PlacementGroupId(id)));
+                        ? Optional.empty()
+                        : Optional.ofNullable(
+                                image.placementGroups().get(new PlacementGroupId(id)));
+        Proofs proofs = group.map(Proofs::of).orElse(Proofs.NONE);
         List<PgView.Member> members =
                 set.holders().stream()
                         .map(
@@ -241,7 +245,9 @@ public final class ClusterReports {
         return new PgView(
                 id,
                 raftGroupId,
-                condition(state, leader.isPresent(), whole),
+                isNew && leader.isEmpty()
+                        ? PgView.Condition.CREATING
+                        : condition(state, leader.isPresent(), whole),
                 leader.flatMap(l -> leaderNode),
                 leader.map(ReplicaStatus::term).orElse(0L),
                 leader.map(l -> l.applied().index()).orElse(0L),
@@ -254,7 +260,9 @@ public final class ClusterReports {
                                                 move.to().node(),
                                                 move.reason())),
                 scrub,
-                recovery);
+                recovery,
+                group.map(PlacementGroup::poolName),
+                seen.disks().liveBytes(raftGroupId));
     }
 
     // ---- volumes, gateways ----

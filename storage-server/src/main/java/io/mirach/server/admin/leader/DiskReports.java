@@ -11,6 +11,7 @@ import io.mirach.server.cluster.NodeHeartbeat;
 import io.mirach.server.cluster.NodeHeartbeat.DirUsage;
 import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.placement.PlacementDriver;
+import io.mirach.server.placement.Prospect;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -20,6 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** The disks of the cluster at one moment, from the map and the heartbeats. Not thread-safe. */
@@ -30,9 +32,13 @@ public final class DiskReports {
     private final Map<UUID, Integer> replicas = new HashMap<>();
     private final Map<UUID, Integer> leaving = new HashMap<>();
     private final Map<UUID, Long> liveBytes = new HashMap<>();
-    private final Map<UUID, String> stuck;
+    private final Map<UUID, String> stuck = new HashMap<>();
 
     public DiskReports(ClusterImage image, NodeObservations seen, Outlook outlook) {
+        this(image, seen, () -> PlacementDriver.prospect(image, outlook.sight(image)));
+    }
+
+    public DiskReports(ClusterImage image, NodeObservations seen, Supplier<Prospect> prospect) {
         this.image = image;
         this.seen = seen;
         raftGroups.add(image.metaGroupId());
@@ -48,10 +54,9 @@ public final class DiskReports {
             set.move().ifPresent(move -> leaving.merge(move.from().dataDir(), 1, Integer::sum));
         }
         // A plan looks at every group.
-        this.stuck =
-                image.nodes().values().stream().anyMatch(this::hasDiskToEmpty)
-                        ? PlacementDriver.stuck(image, outlook.sight(image))
-                        : Map.of();
+        if (image.nodes().values().stream().anyMatch(this::hasDiskToEmpty)) {
+            prospect.get().stuck().forEach(each -> stuck.put(each.replica().dataDir(), each.why()));
+        }
     }
 
     private boolean hasDiskToEmpty(StorageNode node) {

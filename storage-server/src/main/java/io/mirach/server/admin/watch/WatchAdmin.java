@@ -79,6 +79,7 @@ public record WatchAdmin(
                 problems,
                 recorder.history().current().map(sample -> sample.ofVolumes(own::containsKey)),
                 health.counts(own),
+                Optional.empty(),
                 Optional.empty());
     }
 

@@ -8,10 +8,7 @@ import io.mirach.admin.StatusView.Health;
 import io.mirach.admin.StatusView.Reason;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.DataDir;
-import io.mirach.model.NodeDuty;
 import io.mirach.model.PlacementGroupId;
-import io.mirach.model.Replica;
-import io.mirach.model.ReplicaSet;
 import io.mirach.model.StorageNode;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.Members;
@@ -36,7 +33,6 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** What `status` says is wrong: one line per trouble and node, however many groups it meets. */
@@ -246,44 +242,21 @@ class HealthReportTest {
     }
 
     @Test
-    void drainOfOneOfThreeNodesIsStuck() {
-        Reason drain = drainOfNode3(3, 3);
-        assertThat(drain.detail())
-                .contains("is stuck")
-                .endsWith("of the meta group and of 3 placement groups");
-        assertThat(drain.remedy()).contains("mirach node add", "node-3 --cancel");
+    void aNewGroupHasTimeToElectItsFirstLeader() {
+        GROUPS.forEach(seen::created);
+        assertThat(status().health()).isEqualTo(Health.WARN);
+        assertThat(status().pgs().unserved()).isEqualTo(3);
+
+        nowNanos += TimeUnit.SECONDS.toNanos(31);
+        assertThat(status().health()).isEqualTo(Health.ERROR);
     }
 
     @Test
-    void drainIsStuckWhileAllNodesAreInTheMetaGroup() {
-        assertThat(drainOfNode3(5, 5).detail()).contains("is stuck").endsWith("of the meta group");
-        assertThat(drainOfNode3(6, 5).detail()).contains("is being emptied");
-    }
-
-    private Reason drainOfNode3(int nodes, int metaMembers) {
-        List<Replica> meta =
-                IntStream.rangeClosed(1, metaMembers)
-                        .mapToObj(i -> new Replica("node-" + i, MetaFixtures.dir(i)))
-                        .toList();
-        state =
-                MetaFixtures.after(
-                        new NodeCommand.FormCluster(
-                                MetaFixtures.CLUSTER,
-                                MetaFixtures.META_GROUP,
-                                new ReplicaSet(1, meta),
-                                IntStream.rangeClosed(1, nodes)
-                                        .mapToObj(MetaFixtures::node)
-                                        .toList(),
-                                MetaFixtures.form().placementGroups()),
-                        new NodeCommand.SetDuty(
-                                "node-3",
-                                NodeDuty.FULL,
-                                NodeDuty.FULL.with(NodeDuty.State.DRAINING)));
-        heard(3, 0, false);
-        return status().reasons().stream()
-                .filter(reason -> reason.code().equals("NODE_DRAINING"))
-                .findFirst()
-                .orElseThrow();
+    void aNewGroupThatLosesItsLeaderIsAnError() {
+        GROUPS.forEach(seen::created);
+        heard(1, 0, false);
+        nowNanos += TimeUnit.SECONDS.toNanos(10);
+        assertThat(status().health()).isEqualTo(Health.ERROR);
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.mirach.server.admin.openapi;
 
+import io.mirach.admin.pool.PoolClient;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -55,7 +56,7 @@ class OpenApiTest {
     @Test
     void itHasThePathsThatClientsKnow() throws IllegalAccessException {
         List<String> paths = new ArrayList<>(List.of("/healthz", "/metrics"));
-        for (Class<?> table : List.of(Routes.class, BackupPaths.class)) {
+        for (Class<?> table : List.of(Routes.class, BackupPaths.class, PoolClient.class)) {
             for (Field field : table.getFields()) {
                 paths.add((String) field.get(null));
             }
