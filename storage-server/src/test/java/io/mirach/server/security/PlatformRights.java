@@ -1,8 +1,5 @@
 package io.mirach.server.security;
 
-import io.mirach.admin.pool.PoolView;
-import io.mirach.admin.pool.PoolClient;
-import io.mirach.server.store.space.FreeSpace;
 import static io.mirach.server.security.ClosedCluster.codeOf;
 import static io.mirach.server.security.ClosedCluster.done;
 import static io.mirach.server.security.ClosedCluster.read;
@@ -25,6 +22,8 @@ import io.mirach.admin.access.EnrolRequest;
 import io.mirach.admin.access.GrantRequest;
 import io.mirach.admin.access.JoinView;
 import io.mirach.admin.access.KeyRequest;
+import io.mirach.admin.pool.PoolClient;
+import io.mirach.admin.pool.PoolView;
 import io.mirach.client.AttachedVolume;
 import io.mirach.client.MirachClient;
 import io.mirach.model.Attachment;
@@ -36,6 +35,7 @@ import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Sha256;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.cluster.MapScope;
+import io.mirach.server.store.space.FreeSpace;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.Keyring;
 import io.mirach.tls.Pem;
@@ -160,15 +160,18 @@ final class PlatformRights {
 
         assertThat(access.capacity()).isEqualTo(new CapacityView(8 * MIB, 5 * MIB, 3 * MIB));
         CapacityView whole = cluster.access().capacity();
-long disk = cluster.admin().df().totals().totalBytes() / 3;
-// The file system may keep some blocks for root, too.
-assertThat(whole.totalBytes()).isBetween(whole.freeBytes(), disk - FreeSpace.leastReserveBytes(disk));
-assertThat(whole.freeBytes()).isGreaterThan(8 * MIB);
-assertThat(new PoolClient(driver).one("default").freeBytes()).hasValue(5L * MIB);
-PoolView ofUser = new PoolClient(cluster.as(cluster.user(Role.PROJECT_USER, "paula", project))).one("default");
-assertThat(ofUser.provisionedBytes()).isEqualTo(3 * MIB);
-assertThat(ofUser.freeBytes()).isEmpty();
-assertThat(ofUser.totalBytes()).isEmpty();
+        long disk = cluster.admin().df().totals().totalBytes() / 3;
+        // The file system may keep some blocks for root, too.
+        assertThat(whole.totalBytes())
+                .isBetween(whole.freeBytes(), disk - FreeSpace.leastReserveBytes(disk));
+        assertThat(whole.freeBytes()).isGreaterThan(8 * MIB);
+        assertThat(new PoolClient(driver).one("default").freeBytes()).hasValue(5L * MIB);
+        PoolView ofUser =
+                new PoolClient(cluster.as(cluster.user(Role.PROJECT_USER, "paula", project)))
+                        .one("default");
+        assertThat(ofUser.provisionedBytes()).isEqualTo(3 * MIB);
+        assertThat(ofUser.freeBytes()).isEmpty();
+        assertThat(ofUser.totalBytes()).isEmpty();
     }
 
     /** The token lives 8 s, and is renewed until its first end is long past. */

@@ -1,14 +1,14 @@
 package io.mirach.server.admin.pool;
 
-import io.mirach.model.Block;
-import io.mirach.server.maintenance.Backfills;
 import io.mirach.admin.pool.LevellingView;
+import io.mirach.model.Block;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Layout;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Replica;
 import io.mirach.server.cluster.NodeHeartbeat;
 import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.maintenance.Backfills;
 import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.Prospect;
 import java.util.ArrayList;
@@ -21,10 +21,9 @@ import java.util.UUID;
 
 /** What levelling moves, and how long that will take. Any thread. */
 public record LevellingReport(ClusterImage image, ClusterSight sight, NodeObservations seen) {
-    
+
     // For the changes of a group's members.
     private static final int SECONDS_PER_MOVE = 5;
-    
 
     public LevellingView of(Prospect prospect) {
         List<Prospect.Move> moves = prospect.levelling();

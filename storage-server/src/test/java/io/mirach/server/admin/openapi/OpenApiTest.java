@@ -1,6 +1,5 @@
 package io.mirach.server.admin.openapi;
 
-import io.mirach.admin.pool.PoolClient;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -10,6 +9,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.mirach.admin.Routes;
 import io.mirach.admin.backup.BackupPaths;
+import io.mirach.admin.pool.PoolClient;
 import io.mirach.model.VolumeId;
 import io.mirach.model.trust.AuditRecord;
 import io.mirach.protocol.ErrorCode;
