@@ -4,6 +4,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
 import io.mirach.tls.Credentials;
+import io.mirach.tls.Handshakes;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -18,6 +19,7 @@ final class NodePorts implements Doors {
     private final List<HttpEndpoint> endpoints;
     private final Credentials credentials;
     private final HttpClient http;
+    private final Handshakes handshakes = new Handshakes(AdminClient.CONNECT_TIMEOUT);
 
     NodePorts(List<HttpEndpoint> endpoints, Credentials credentials) {
         if (endpoints.isEmpty()) {
@@ -73,10 +75,10 @@ final class NodePorts implements Doors {
             } else {
                 request.method(call.method(), HttpRequest.BodyPublishers.noBody());
             }
-            try {
+            try (Handshakes.Turn turn = handshakes.await(request.build())) {
                 HttpResponse<String> response =
                         http.send(
-                                request.build(),
+                                turn.request(),
                                 HttpResponse.BodyHandlers.ofString(StandardCharsets.UTF_8));
                 return new Answer(
                         response.statusCode(),

@@ -6,6 +6,7 @@ import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.metadata.CreateOnce;
 import io.mirach.tls.Credentials;
+import io.mirach.tls.Handshakes;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -55,6 +56,7 @@ public final class LeaderForwarding {
     private final IntSupplier level;
     private final Credentials credentials;
     private final HttpClient http;
+    private final Handshakes handshakes = new Handshakes(CONNECT_TIMEOUT);
     // Whether a former leader answers at all; one question for all who wait for it.
     private final Map<String, CompletableFuture<?>> probes = new ConcurrentHashMap<>();
 
@@ -135,9 +137,17 @@ public final class LeaderForwarding {
 
     private HttpResponse<?> send(String leader, Context request, boolean read, BodyPieces body)
             throws IOException {
-        var sent =
-                http.sendAsync(
-                        onward(leader, request, read), HttpResponse.BodyHandlers.ofPublisher());
+        try (Handshakes.Turn turn = handshakes.await(onward(leader, request, read))) {
+            return send(leader, turn.request(), read, body);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("this node is stopping", e);
+        }
+    }
+
+    private HttpResponse<?> send(String leader, HttpRequest onward, boolean read, BodyPieces body)
+            throws IOException {
+        var sent = http.sendAsync(onward, HttpResponse.BodyHandlers.ofPublisher());
         sent.thenAccept(answer -> answer.body().subscribe(body));
         try {
             return await(leader, sent, read ? READ_TIMEOUT : CHANGE_TIMEOUT);
