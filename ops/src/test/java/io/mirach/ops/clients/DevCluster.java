@@ -212,6 +212,12 @@ final class DevCluster implements AutoCloseable {
         dev("node", "start", Integer.toString(number)).run(Duration.ofMinutes(2));
     }
 
+    /** With its configuration file as it is now. */
+    void restartGateway() {
+        mirach("dev", "--data", dir.toString(), "gateway", "kill");
+        dev("gateway", "start").run(START_LIMIT);
+    }
+
     /** kill -9 of the gateway and all nodes, as close together as it can be done. */
     void killEverything() {
         List<ProcessHandle> processes = processes();

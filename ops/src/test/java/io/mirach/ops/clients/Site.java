@@ -12,9 +12,13 @@ import io.mirach.client.MirachClients;
 import io.mirach.model.Attachment;
 import io.mirach.protocol.HttpEndpoint;
 import io.netty.buffer.Unpooled;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 
 /** A dev cluster as one of two sites: its commands, and the content of its volumes. */
@@ -23,14 +27,23 @@ final class Site implements AutoCloseable {
 
     final DevCluster cluster = DevCluster.unstarted();
 
-    /** Returns the file of its key. */
-    Path start() {
+    /** With credentials for the store paris. Returns the file of its key, if it names one. */
+    Optional<Path> start(Path credentials) {
         String said = cluster.startAll("--size", "16MiB");
+        try {
+            // The file ends with the section 'backups'.
+            Files.writeString(
+                    cluster.dir().resolve("gateway.yaml"),
+                    "  stores: {paris: {credentials-file: " + credentials + "}}\n",
+                    StandardOpenOption.APPEND);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        cluster.restartGateway();
         return said.lines()
                 .filter(line -> line.endsWith(".key"))
                 .map(line -> Path.of(line.strip()))
-                .findFirst()
-                .orElseThrow(() -> new AssertionError(said));
+                .findFirst();
     }
 
     /** It must succeed. Prints how long it took. */

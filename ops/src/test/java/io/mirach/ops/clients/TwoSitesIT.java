@@ -8,6 +8,7 @@ import io.mirach.client.MirachClient;
 import io.mirach.client.VolumeIo;
 import io.mirach.model.Attachment;
 import io.mirach.model.Volume;
+import io.mirach.ops.chaos.cluster.S3Server;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -29,10 +30,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import software.amazon.awssdk.core.sync.RequestBody;
 
-/** Backups and a standby between two dev clusters. One test, since each start takes its time. */
+/**
+ * Backups and a standby between two dev clusters, by a real S3 server. One test, since each start
+ * takes its time.
+ */
 @Tag("slow")
 class TwoSitesIT {
+    private static final String BUCKET = "backups";
     private static final int MIB = 1 << 20;
     private static final Duration LIMIT = Duration.ofMinutes(3);
 
@@ -41,13 +47,15 @@ class TwoSitesIT {
     private final Random random = new Random(1);
     private final Site first = new Site();
     private final Site second = new Site();
-    private Path store;
+    private S3Server s3;
+    private String store;
     // The first site's key, at the second.
     private Path key;
 
     @AfterEach
     void stop() {
-        try (first) {
+        try (first;
+                S3Server server = s3) {
             second.close();
         }
     }
@@ -56,10 +64,18 @@ class TwoSitesIT {
     @Timeout(900)
     void volumesOutliveADamagedStoreAndTheLossOfTheirSite() throws Exception {
         RealClient.requirePythonModules("cryptography, zstandard");
-        store = Files.createDirectory(temp.resolve("store"));
+        RealClient.require(S3Server.Kind.chosen().program());
+        s3 = new S3Server(S3Server.Kind.chosen(), temp.resolve("s3"));
+        s3.start();
+        store = s3.makeBucket(BUCKET, false);
         List<CompletableFuture<Path>> starts =
                 Stream.of(first, second)
-                        .map(site -> CompletableFuture.supplyAsync(site::start))
+                        .map(
+                                site ->
+                                        CompletableFuture.supplyAsync(
+                                                () ->
+                                                        site.start(s3.credentialsFile())
+                                                                .orElseThrow()))
                         .toList();
         CompletableFuture.allOf(starts.get(0), starts.get(1)).join();
         Path firstKey = starts.get(0).join();
@@ -74,8 +90,9 @@ class TwoSitesIT {
         first.mirach("volume create vm --size 24MiB");
         first.write("vm", 0, content);
         first.mirach("backup schedule vm --to paris --every 3650d --keep 3650d");
-        Path chain = store.resolve(first.chainOf("vm").id().toString());
+        String chain = first.chainOf("vm").id().toString();
         damageIsRefusedAndMended();
+        anEmptyMountPointLosesNothing();
 
         takeOver();
         failBack();
@@ -84,15 +101,19 @@ class TwoSitesIT {
         second.mirach("backup restore paris/vm");
         assertSame(second.read("vm"), content);
         Path image = temp.resolve("vm.raw");
-        Command withoutCluster = second.cluster.command(toFile(image).split(" "));
+        Command withoutCluster = toFile(image);
         second.cluster.killEverything();
         withoutCluster.run(LIMIT);
         assertSame(Files.readAllBytes(image), content);
         Files.delete(image);
+        for (String name : objects(chain)) {
+            Files.createDirectories(temp.resolve(name).getParent());
+            Files.write(temp.resolve(name), get(name));
+        }
         Command.of(
                         "/usr/bin/python3",
                         DevCluster.projectDir().resolve("ops/backup/read_backup.py").toString(),
-                        chain.toString(),
+                        temp.resolve(chain).toString(),
                         key.toString(),
                         image.toString())
                 .run(LIMIT);
@@ -106,32 +127,42 @@ class TwoSitesIT {
         assertNothingIsRestored("NO_SUCH_KEY");
         Files.writeString(key, secret);
 
-        List<Path> parts = parts(first, "vm");
+        List<String> parts = parts(first, "vm");
         assertThat(parts).hasSize(2);
-        byte[] one = Files.readAllBytes(parts.get(0));
-        byte[] other = Files.readAllBytes(parts.get(1));
-        Files.write(parts.get(0), other);
-        Files.write(parts.get(1), one);
+        byte[] one = get(parts.get(0));
+        byte[] other = get(parts.get(1));
+        put(parts.get(0), other);
+        put(parts.get(1), one);
         assertNothingIsRestored("BACKUP_DAMAGED");
-        Files.write(parts.get(0), one);
-        Files.write(parts.get(1), Arrays.copyOf(other, other.length / 2));
+        put(parts.get(0), one);
+        put(parts.get(1), Arrays.copyOf(other, other.length / 2));
         assertNothingIsRestored("BACKUP_DAMAGED");
         other[other.length / 2] ^= 1;
-        Files.write(parts.get(1), other);
+        put(parts.get(1), other);
         assertNothingIsRestored("BACKUP_DAMAGED");
         assertThat(first.refused("backup verify vm")).contains("BACKUP_DAMAGED");
         first.mirach("backup now vm");
 
-        // An empty mount point.
-        Path away = Files.move(store, temp.resolve("away"));
-        Files.createDirectory(store);
-        first.mirach("backup sweep vm --no-wait");
-        await().until(() -> first.chainOf("vm").upkeepProblem().isPresent());
-        assertThat(first.mirach("backup ls")).contains("STORE_FAILED", "remedy");
-        assertThat(store).isEmptyDirectory();
-        Files.move(away, store, StandardCopyOption.REPLACE_EXISTING);
-        first.mirach("backup sweep vm");
         assertThat(first.mirach("backup verify vm")).contains("is sound");
+    }
+
+    private void anEmptyMountPointLosesNothing() throws IOException {
+        Path mount = Files.createDirectory(temp.resolve("mount"));
+        first.mirach("backup-store add near " + mount);
+        first.mirach("volume create small --size 1MiB");
+        first.write("small", 0, noise(1));
+        first.mirach("backup schedule small --to near --every 3650d --keep 3650d");
+        await().until(() -> !first.chainOf("small").upkeep());
+
+        Path away = Files.move(mount, temp.resolve("away"));
+        Files.createDirectory(mount);
+        first.mirach("backup sweep small --no-wait");
+        await().until(() -> first.chainOf("small").upkeepProblem().isPresent());
+        assertThat(first.mirach("backup ls")).contains("STORE_FAILED", "remedy");
+        assertThat(mount).isEmptyDirectory();
+        Files.move(away, mount, StandardCopyOption.REPLACE_EXISTING);
+        first.mirach("backup sweep small");
+        assertThat(first.mirach("backup verify small")).contains("is sound");
     }
 
     private void assertNothingIsRestored(String code) throws IOException {
@@ -142,7 +173,9 @@ class TwoSitesIT {
                                 volume.name().equals("vm")
                                         && volume.state() != Volume.State.DELETING);
         Path folder = Files.createTempDirectory(temp, "image");
-        assertThat(second.refused(toFile(folder.resolve("vm.raw")))).contains(code);
+        Command.Result refused = toFile(folder.resolve("vm.raw")).start().end(LIMIT);
+        assertThat(refused.exitCode()).isNotZero();
+        assertThat(refused.output()).contains(code);
         assertThat(folder).isEmptyDirectory();
     }
 
@@ -201,31 +234,27 @@ class TwoSitesIT {
         return ByteBuffer.wrap(second.read(volume)).getInt();
     }
 
-    private void failBack() throws IOException {
+    private void failBack() {
         second.write("db-data", 20 * MIB, noise(10));
         second.mirach("backup now db-data");
-        System.out.println(first.cluster.startAll());
+        first.start(s3.credentialsFile());
         await().until(() -> first.cluster.attempt("status").output().contains("SPLIT_BRAIN"));
         first.write("db-log", 0, noise(1));
         byte[] own = first.read("db-data");
 
         // It must do without the new chain's whole backup, so the rest is all that it can download.
         await().until(() -> !second.chainOf("db-data").upkeep());
-        Map<Path, Path> hidden = new HashMap<>();
-        for (Path part : parts(second, "db-data")) {
-            if (part.getFileName().toString().matches("0*1-.*")) {
-                hidden.put(part, Files.move(part, temp.resolve(part.getFileName())));
+        Map<String, byte[]> hidden = new HashMap<>();
+        for (String part : parts(second, "db-data")) {
+            if (part.matches(".*/data/0*1-.*")) {
+                hidden.put(part, get(part));
+                s3.client().deleteObject(delete -> delete.bucket(BUCKET).key(part));
             }
         }
         first.mirach("standby create paris/db-data --fail-back");
-        assertThat(
-                        parts(second, "db-data").stream()
-                                .mapToLong(part -> part.toFile().length())
-                                .sum())
+        assertThat(parts(second, "db-data").stream().mapToLong(part -> get(part).length).sum())
                 .isBetween(10L * MIB, 11L * MIB);
-        for (Map.Entry<Path, Path> part : hidden.entrySet()) {
-            Files.move(part.getValue(), part.getKey());
-        }
+        hidden.forEach(this::put);
         assertThat(first.cluster.attempt("status").output()).doesNotContain("SPLIT_BRAIN");
 
         second.mirach("standby demote db-data");
@@ -249,19 +278,35 @@ class TwoSitesIT {
         assertSame(first.read("rescued"), own);
     }
 
-    private String toFile(Path image) {
-        return "backup restore vm --from "
-                + store
-                + " --keys "
-                + key.getParent()
-                + " --file "
-                + image;
+    private Command toFile(Path image) {
+        Command command =
+                second.cluster.command(
+                        "backup restore vm --from %s --keys %s --file %s"
+                                .formatted(store, key.getParent(), image)
+                                .split(" "));
+        for (Map.Entry<String, String> variable : s3.variables().entrySet()) {
+            command = command.env(variable.getKey(), variable.getValue());
+        }
+        return command;
     }
 
-    private List<Path> parts(Site site, String volume) throws IOException {
-        try (Stream<Path> files = Files.list(store.resolve(site.chainOf(volume).id() + "/data"))) {
-            return files.sorted().toList();
-        }
+    private List<String> parts(Site site, String volume) {
+        return objects(site.chainOf(volume).id() + "/data/");
+    }
+
+    private List<String> objects(String prefix) {
+        return s3.objects(BUCKET).stream()
+                .filter(name -> name.startsWith(prefix) && !name.endsWith("/"))
+                .sorted()
+                .toList();
+    }
+
+    private byte[] get(String name) {
+        return s3.client().getObjectAsBytes(get -> get.bucket(BUCKET).key(name)).asByteArray();
+    }
+
+    private void put(String name, byte[] content) {
+        s3.client().putObject(put -> put.bucket(BUCKET).key(name), RequestBody.fromBytes(content));
     }
 
     private byte[] noise(int sizeMib) {
