@@ -36,7 +36,7 @@ public final class RealClient {
     }
 
     /** For a test that mounts. */
-    static void requireRoot() {
+    public static void requireRoot() {
         try {
             if (!Integer.valueOf(0).equals(Files.getAttribute(Path.of("/proc/self"), "unix:uid"))) {
                 missing("this is not run by root");

@@ -62,10 +62,20 @@ record Disk(String name) {
 
     /** A read-only mount does not keep anybody from writing to a device; this does. */
     Disk makeReadOnlyLoop() throws IOException, InterruptedException {
-        Program.run("losetup", "--find", "--read-only", "--direct-io=on", file().toString());
-        List<Mount> mounts = Mount.all();
+        // Not any that is unmounted: one that was detached stays until its last close, and then its
+        // number goes to another volume.
+        List<String> printed =
+                Program.run(
+                                "losetup",
+                                "--find",
+                                "--show",
+                                "--read-only",
+                                "--direct-io=on",
+                                file().toString())
+                        .lines()
+                        .toList();
         return loops().stream()
-                .filter(loop -> mounts.stream().noneMatch(loop::isSourceOf))
+                .filter(loop -> printed.contains(loop.file().toString()))
                 .findFirst()
                 .orElseThrow();
     }
