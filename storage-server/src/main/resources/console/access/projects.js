@@ -13,7 +13,7 @@ import { note, quiet } from "../ui/layout.js";
 import { meter } from "../ui/marks.js";
 import { loaded } from "../ui/problems.js";
 import { listing } from "../ui/table.js";
-import { NAME_FIELD, projectChoices } from "../volumes/actions/targets.js";
+import { NAME_FIELD, poolNames, projectChoices } from "../volumes/actions/targets.js";
 
 /** @import { Polled } from "../api/poll.js" */
 /** @import { Project } from "../api/views.js" */
@@ -23,7 +23,7 @@ import { NAME_FIELD, projectChoices } from "../volumes/actions/targets.js";
 /** @import { Column } from "../ui/table.js" */
 
 /** @type {(used: number, most: number, format: (value: number) => string) => Leaf} */
-function usage(used, most, format) {
+export function usage(used, most, format) {
   const share = most ? used / most : 1;
   return div(
     { class: "gauge usage" },
@@ -32,9 +32,25 @@ function usage(used, most, format) {
   );
 }
 
+/** @param {Project} project */
+function usageByPool({ quota: { maxBytesInPools }, bytesInPools }) {
+  const used = new Map(Object.entries(bytesInPools ?? {}));
+  const most = new Map(Object.entries(maxBytesInPools ?? {}));
+  const pools = [...new Set([...used.keys(), ...most.keys()])].sort();
+  return (
+    (most.size > 0 || pools.some((pool) => pool !== "default")) &&
+    pools.map((pool) =>
+      note(`${pool}: ${size(used.get(pool) ?? 0)}`, most.has(pool) && ` of ${size(most.get(pool) ?? 0)}`),
+    )
+  );
+}
+
 /** @type {Column<Project>[]} */
 export const QUOTA_COLUMNS = [
-  { title: "Size of volumes", cell: ({ use, quota }) => usage(use.bytes, quota.maxBytes, size) },
+  {
+    title: "Size of volumes",
+    cell: (project) => div(usage(project.use.bytes, project.quota.maxBytes, size), usageByPool(project)),
+  },
   { title: "Volumes", cell: ({ use, quota }) => usage(use.volumes, quota.maxVolumes, count) },
   { title: "Snapshots", look: "medium", cell: ({ use, quota }) => usage(use.snapshots, quota.maxSnapshots, count) },
   {
@@ -81,27 +97,59 @@ const QUOTAS = [
   { name: "maxLockMs", option: "max-lock", title: "Longest lock of a snapshot", read: readTime, write: writeTime },
 ];
 
+// Keeps the field of a pool apart from the others, whatever the pool is called.
+const IN = "in-";
+
+/** @type {(pool: string) => Limit} */
+const quotaIn = (pool) => ({
+  name: IN + pool,
+  option: pool,
+  title: `Size in pool ${pool}`,
+  read: readSize,
+  write: writeSize,
+});
+
+/** @type {(values: Record<string, number>, rename: (key: string) => string) => Record<string, number>} */
+const renamed = (values, rename) =>
+  Object.fromEntries(Object.entries(values).map(([key, value]) => [rename(key), value]));
+
 /** @param {Project} [project] left out for a new one */
 const setQuota = (project) =>
   action(project ? "Edit quota" : "Create project", "ADMINISTER", async () => {
     // One route creates and changes, so it would not refuse a name that is taken.
     const taken = project ? [] : (await projectChoices()).flat();
-    const { fields, changes } = limitFields(QUOTAS, -1, project?.quota ?? {}, project ? "No limit" : "Optional");
+    const { maxBytesInPools = {}, ...quota } = project?.quota ?? {};
+    const example = project ? "No limit" : "Optional";
+    const { fields, changes } = limitFields(QUOTAS, -1, quota, example);
+    const pools = limitFields(
+      (await poolNames()).map(quotaIn),
+      -1,
+      renamed(maxBytesInPools, (pool) => IN + pool),
+      example,
+    );
     return {
       title: project ? `Quota of ${project.name}` : "Create a project",
       verb: project ? "Save" : "Create",
       about: project
         ? "A project that exceeds a lowered quota keeps what it has."
         : "Write sizes such as 2TiB. With a quota, the trash defaults to twice the size, and locks to 366d.",
-      fields: [!project && NAME_FIELD, ...fields],
+      fields: [!project && NAME_FIELD, ...fields, ...pools.fields],
       plan(values) {
         const name = project?.name ?? values.name;
         if (taken.includes(name)) {
           throw new Error(`There is a project “${name}” already`);
         }
         const { body, options } = changes(values);
+        const inPools = pools.changes(values);
+        const words = Object.entries(inPools.options).map((pair) => pair.join("="));
+        const limits = inPools.any ? renamed(inPools.body, (field) => field.slice(IN.length)) : undefined;
         return {
-          orders: [order(mirach("project set", [name], options), post(v1`/projects/${name}`, body))],
+          orders: [
+            order(
+              mirach("project set", [name], { ...options, "max-bytes-in": words }),
+              post(v1`/projects/${name}`, { ...body, maxBytesInPools: limits }),
+            ),
+          ],
           done: `Saved project ${name}`,
         };
       },

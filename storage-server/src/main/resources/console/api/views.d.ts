@@ -36,6 +36,7 @@ export type Condition = { health: Health; problems: Problem[] };
 export type Overview = Condition & {
   volumes: { total: number; attached: number; degraded: number; unserved: number; provisionedBytes: number };
   cluster: Cluster | null;
+  levelling?: Levelling | null;
 };
 export type Cluster = {
   nodes: number;
@@ -67,6 +68,36 @@ export type Work = {
   problem: string | null;
 };
 
+export type Levelling = {
+  state: "ON" | "PAUSED" | "STOPPED";
+  moving: Move[];
+  waiting: number;
+  leftBytes: number;
+  secondsLeft: number | null;
+};
+export type Move = {
+  placementGroup: number;
+  fromNode: string;
+  fromPath: string;
+  toNode: string;
+  toPath: string;
+  bytes: number;
+  leftBytes: number;
+};
+export type Pool = {
+  name: string;
+  deviceClass: string;
+  replicas: number;
+  domain: "NODE" | "RACK" | "ZONE";
+  leadingZone: string | null;
+  placementGroups: number;
+  ready: boolean;
+  maxBytes: number | null;
+  totalBytes: number | null;
+  freeBytes: number | null;
+  provisionedBytes: number;
+};
+
 /** What all views of a volume have. */
 export type AnyVolume = {
   id: number;
@@ -90,6 +121,7 @@ export type Trashed = AnyVolume & { trashedAtMs: number; untilMs: number };
 export type Volume = AnyVolume & {
   state: string;
   createdAtMs: number;
+  pool?: string;
   strictReads: boolean;
   resizingToBytes: number | null;
   attachments: Attachment[];
@@ -178,6 +210,7 @@ export type Disk = {
   id: string | null;
   path: string;
   device: string;
+  deviceClass?: string | null;
   state: string;
   reason: string;
   draining: boolean;
@@ -190,9 +223,17 @@ export type Disk = {
 
 export type Project = {
   name: string;
-  quota: { maxBytes: number; maxVolumes: number; maxSnapshots: number; maxTrashBytes?: number; maxLockMs?: number };
+  quota: {
+    maxBytes: number;
+    maxVolumes: number;
+    maxSnapshots: number;
+    maxTrashBytes?: number;
+    maxLockMs?: number;
+    maxBytesInPools?: Record<string, number>;
+  };
   use: { bytes: number; volumes: number; snapshots: number };
   trashBytes: number | null;
+  bytesInPools?: Record<string, number> | null;
 };
 export type Gateway = {
   name: string;

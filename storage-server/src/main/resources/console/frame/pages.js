@@ -8,6 +8,7 @@ import { RestoresPage } from "../backups/restores.js";
 import { StandbysPage } from "../backups/standbys.js";
 import { NodesPage } from "../nodes/page.js";
 import { OverviewPage } from "../overview/page.js";
+import { PoolsPage } from "../pools/page.js";
 import { VolumePage } from "../volumes/one/page.js";
 import { VolumesPage } from "../volumes/page.js";
 import { TrashPage } from "../volumes/trash.js";
@@ -49,6 +50,7 @@ export const SECTIONS = [
       { path: "/volumes", title: "All volumes", needs: "SEE_VOLUMES", show: VolumesPage },
       { path: "/volumes/*", title: "Volume", needs: "SEE_VOLUMES", show: VolumePage },
       { path: "/trash", title: "Trash", needs: "SEE_VOLUMES", show: TrashPage },
+      { path: "/pools", title: "Pools", needs: "SEE_VOLUMES", show: PoolsPage },
     ],
   },
   {

@@ -76,7 +76,7 @@ function diskRow({ disk, leaders, fill, slow }) {
     meter(usedBytes / capacityBytes, tone, 1 - (usedBytes + availableBytes) / capacityBytes),
     note(
       span(capacityBytes ? `${size(availableBytes)} free of ${size(capacityBytes)}` : "Fill unknown"),
-      span(`leads ${leaders} of ${disk.replicas}`),
+      span(dotted(disk.deviceClass !== "default" && disk.deviceClass, `leads ${leaders} of ${disk.replicas}`)),
     ),
     faults.some(Boolean) && div({ class: "row" }, faults),
     [disk.reason, disk.stuck].map((why) => why && note(sentence(why))),

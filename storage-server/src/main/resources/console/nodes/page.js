@@ -1,5 +1,6 @@
 import { v1 } from "../api/http.js";
 import { usePoll } from "../api/poll.js";
+import { levellingCard } from "../pools/levelling.js";
 import { plural } from "../text/units.js";
 import { dotted } from "../text/words.js";
 import { div, h2, header, section } from "../ui/elements.js";
@@ -9,14 +10,17 @@ import { nodeCard } from "./node.js";
 
 /** @import { Polled } from "../api/poll.js" */
 /** @import { PlacedNode, Topology } from "../api/views.js" */
+/** @import { PageProps } from "../frame/pages.js" */
 
 const BY_NUMBER = new Intl.Collator("en", { numeric: true });
 
-export function NodesPage() {
+/** @param {PageProps} props */
+export function NodesPage({ overview }) {
   /** @type {Polled<Topology>} */
   const topology = usePoll(v1`/topology`, 3000);
   return [
     heading("Nodes", topology.view && tally(topology.view.nodes)),
+    overview.view?.levelling && levellingCard(overview.view.levelling),
     loaded(topology, ({ nodes }) => {
       const sorted = nodes.toSorted((one, other) => BY_NUMBER.compare(one.node.name, other.node.name));
       const zones = [...new Set(nodes.map(({ node }) => node.zone))].sort(BY_NUMBER.compare);

@@ -4,6 +4,7 @@ import { v1 } from "../api/http.js";
 import { usePoll } from "../api/poll.js";
 import { ownProject } from "../api/session.js";
 import { LoadCharts } from "../charts/load.js";
+import { isAtRest, levellingCard } from "../pools/levelling.js";
 import { sentence } from "../text/words.js";
 import { a, dd, div, dl, dt, p } from "../ui/elements.js";
 import { card, heading, note } from "../ui/layout.js";
@@ -34,6 +35,7 @@ export function OverviewPage({ overview }) {
           toleranceCard(view.cluster, overview.old),
           workCard(view.cluster),
         ),
+      view.levelling && !isAtRest(view.levelling) && levellingCard(view.levelling),
       div(
         { class: "split" },
         view.volumes.total > 0 && h(Busiest, {}),

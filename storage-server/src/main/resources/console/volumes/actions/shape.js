@@ -6,10 +6,20 @@ import { parameter, volumeHref } from "../../state/place.js";
 import { mirach } from "../../text/shell.js";
 import { size } from "../../text/units.js";
 import { readSize, readTags, writeSize, writeTags } from "../../text/written.js";
-import { change, NAME_FIELD, projectChoices } from "./targets.js";
+import { change, NAME_FIELD, poolNames, projectChoices } from "./targets.js";
 
 /** @import { Volume } from "../../api/views.js" */
-/** @import { Action } from "../../forms/form.js" */
+/** @import { Action, Field } from "../../forms/form.js" */
+
+/** @type {(pools: string[]) => Field | false} */
+const poolField = (pools) =>
+  pools.length > 0 && {
+    name: "pool",
+    title: "Pool",
+    choices: pools.map((name) => [name]),
+    initial: "default",
+    hint: "The volume and its clones stay in it.",
+  };
 
 export const createVolume = action("Create volume", "CHANGE_VOLUMES", async () => ({
   title: "Create a volume",
@@ -24,12 +34,14 @@ export const createVolume = action("Create volume", "CHANGE_VOLUMES", async () =
       initial: ownProject() || parameter("project") || "default",
       half: true,
     },
+    poolField(await poolNames()),
     { name: "tags", title: "Tags", kind: "lines", example: "env=test", hint: "Optional. One KEY=VALUE on each line." },
     { name: "strict", title: "Strict reads", kind: "box", hint: "Slower, but safe where nodes may be suspended." },
   ],
   plan(values) {
     const { name, strict } = values;
     const project = values.project === "default" ? undefined : values.project;
+    const pool = values.pool === "default" ? undefined : values.pool;
     const sizeBytes = readSize(values.size);
     const tags = readTags(values.tags);
     const labels = project || values.tags ? { project, tags } : undefined;
@@ -39,10 +51,11 @@ export const createVolume = action("Create volume", "CHANGE_VOLUMES", async () =
           mirach("volume create", [name], {
             size: writeSize(sizeBytes),
             project,
+            pool,
             tag: writeTags(tags),
             "strict-reads": !!strict,
           }),
-          post(v1`/volumes`, { name, sizeBytes, labels, strictReads: !!strict || undefined }),
+          post(v1`/volumes`, { name, sizeBytes, labels, pool, strictReads: !!strict || undefined }),
         ),
       ],
       done: `Created ${name}`,

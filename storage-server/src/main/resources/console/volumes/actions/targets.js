@@ -1,9 +1,9 @@
-import { get, v1 } from "../../api/http.js";
+import { Failure, get, v1 } from "../../api/http.js";
 import { post } from "../../forms/orders.js";
 import { someOf } from "../../text/words.js";
 
 /** @import { Call } from "../../api/http.js" */
-/** @import { AnyVolume, Project } from "../../api/views.js" */
+/** @import { AnyVolume, Pool, Project } from "../../api/views.js" */
 /** @import { Field, Order } from "../../forms/form.js" */
 
 /** @param {AnyVolume[]} volumes */
@@ -32,6 +32,19 @@ export const NAME_FIELD = {
   needed: "NAME",
   hint: "Lower-case letters, digits, dots, dashes and underscores.",
 };
+
+/** Empty while there is nothing to choose. */
+export async function poolNames() {
+  /** @type {Pool[]} */
+  const pools = await get(v1`/pools`).catch((thrown) => {
+    // During an upgrade the meta leader may not know the route yet.
+    if (Failure.of(thrown).status === 404) {
+      return [];
+    }
+    throw thrown;
+  });
+  return pools.length > 1 ? pools.map(({ name }) => name) : [];
+}
 
 export async function projectChoices() {
   /** @type {Project[]} */

@@ -27,6 +27,7 @@ export function settingsCards(volume) {
         "Resizing to": volume.resizingToBytes && size(volume.resizingToBytes),
         [parent?.flattening ? "Flattening from" : "Clone of"]:
           parent && a({ href: volumeHref(parent.volume) }, parent.volume, parent.snapshot && `@${parent.snapshot}`),
+        Pool: volume.pool,
         Reads: volume.strictReads && "Strict",
         Created: moment(volume.createdAtMs),
         Id: String(volume.id),

@@ -78,7 +78,8 @@ abstract class ConsoleCases {
         try (Tab tab = open()) {
             tab.page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(colours()));
             tab.checkAccessibility();
-            for (String title : List.of("Nodes", "Projects", "Users", "Gateways", "Trash")) {
+            for (String title :
+                    List.of("Nodes", "Pools", "Projects", "Users", "Gateways", "Trash")) {
                 tab.visit("/" + title.toLowerCase(Locale.ROOT), title);
                 tab.checkAccessibility();
             }

@@ -2,6 +2,8 @@ package io.mirach.ops.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.microsoft.playwright.options.AriaRole;
+
 /** The forms of a closed cluster that a {@link VolumeLife} does not pass. */
 final class OtherForms {
     private final Tab tab;
@@ -23,6 +25,7 @@ final class OtherForms {
         ofSnapshot(one);
         ofVolume(two);
         ofAccess(person.own("web"));
+        ofPool(person.own("fast"));
         ofNode();
     }
 
@@ -76,6 +79,27 @@ final class OtherForms {
                 .send("Create token");
         person.choose(name, "Revoke").confirm("never trusted again", name).send("Revoke");
         tab.lacks(name);
+    }
+
+    private void ofPool(String pool) {
+        tab.visit("/pools", "Pools");
+        person.press("Create pool").type("Name", pool).type("Placement groups", "1").send("Create");
+        tab.shows(pool);
+        tab.lacks("Not ready");
+        person.follow("Projects and access")
+                .choose("default", "Edit quota")
+                .type("Size in pool " + pool, "7GiB")
+                .send("Save");
+        tab.shows(pool + ": 0 B of 7 GiB");
+        String volume = person.own("pooled");
+        person.follow("Volumes").press("Create volume").type("Name", volume).type("Size", "8MiB");
+        tab.named(AriaRole.COMBOBOX, "Pool").selectOption(pool);
+        person.send("Create");
+        tab.visit("/volumes/" + volume, volume);
+        tab.shows(pool);
+        person.follow("Nodes").press("Pause levelling").send("Pause");
+        person.press("Resume levelling").send("Resume");
+        tab.shows("Pause levelling");
     }
 
     private void ofNode() {

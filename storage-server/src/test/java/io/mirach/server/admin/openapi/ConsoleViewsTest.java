@@ -40,6 +40,7 @@ class ConsoleViewsTest {
                     entry("HostOrder", "HostOrderView"),
                     entry("LoadHistory", "HistoryView"),
                     entry("Overview", "OverviewView"),
+                    entry("Pool", "PoolView"),
                     entry("Project", "ProjectView"),
                     entry("Promotion", "PromotionView"),
                     entry("Restore", "RestoreView"),

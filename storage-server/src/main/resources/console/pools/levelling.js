@@ -1,0 +1,62 @@
+import { v1 } from "../api/http.js";
+import { action, actionButton } from "../forms/actions.js";
+import { order, post } from "../forms/orders.js";
+import { mirach } from "../text/shell.js";
+import { age, count, plural, size } from "../text/units.js";
+import { dotted } from "../text/words.js";
+import { p } from "../ui/elements.js";
+import { card } from "../ui/layout.js";
+import { badge } from "../ui/marks.js";
+import { grid } from "../ui/table.js";
+
+/** @import { Levelling } from "../api/views.js" */
+
+/** @param {Levelling} levelling */
+export const isAtRest = ({ state, moving, waiting }) => state === "ON" && !moving.length && !waiting;
+
+/** @param {Levelling} levelling */
+export const levellingCard = ({ state, moving, waiting, leftBytes, secondsLeft }) =>
+  card(
+    "Levelling",
+    actionButton(state === "ON" ? pause : resume, "small"),
+    p(
+      { class: "row" },
+      state !== "ON" && badge("WARN", "Paused"),
+      dotted(
+        moving.length ? `${plural(moving.length, "replica")} moving` : "Nothing is moving",
+        waiting && `${count(waiting)} waiting`,
+        leftBytes && `${size(leftBytes)} to go`,
+        secondsLeft !== null && `done in about ${age(1000 * secondsLeft)}`,
+      ),
+    ),
+    moving.length > 0 &&
+      grid(moving, (move) => move.placementGroup, [
+        { title: "Group", cell: (move) => `pg${move.placementGroup}` },
+        { title: "From", cell: (move) => dotted(move.fromNode, move.fromPath) },
+        { title: "To", cell: (move) => dotted(move.toNode, move.toPath) },
+        { title: "To go", look: "figure", cell: (move) => `${size(move.leftBytes)} of ${size(move.bytes)}` },
+      ]),
+  );
+
+const pause = action("Pause levelling", "MAINTAIN", () => ({
+  title: "Pause levelling",
+  verb: "Pause",
+  about: "No further replica moves to level the disks. Repairs and drains go on.",
+  fields: [{ name: "now", title: "Give up the moves under way", kind: "box" }],
+  plan: ({ now }) => ({
+    orders: [
+      order(mirach("levelling pause", [], { now: !!now }), post(v1`/levelling`, { state: now ? "STOPPED" : "PAUSED" })),
+    ],
+    done: "Levelling is paused",
+  }),
+}));
+
+const resume = action("Resume levelling", "MAINTAIN", () => ({
+  title: "Resume levelling",
+  verb: "Resume",
+  about: "Replicas move from fuller disks to emptier ones, after any repair.",
+  plan: () => ({
+    orders: [order(mirach("levelling resume", []), post(v1`/levelling`, { state: "ON" }))],
+    done: "Levelling goes on",
+  }),
+}));
