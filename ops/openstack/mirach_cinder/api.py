@@ -92,7 +92,10 @@ class Api:
         if_id: Optional[int] = None,
         patience_s: Optional[float] = None,
     ) -> Json:
-        """Return the answer, or raise a MirachError. With `if_id`, a successor of the same name is not touched."""
+        """Return the answer, or raise a MirachError. With `if_id`, a successor of the same name is not touched.
+
+        A list comes under "items".
+        """
         headers = {"Content-Type": "application/json"}
         if method != "GET":
             # An attempt that was given up may still wait in a stalled node. Under one key it changes nothing once
@@ -177,6 +180,8 @@ def _understand(what: str, status: int, content: bytes) -> Json:
         answer = json.loads(content)
     except ValueError:
         answer = None
+    if isinstance(answer, list):
+        answer = {"items": answer}
     if not isinstance(answer, dict) or (status != HTTPStatus.OK and "code" not in answer):
         # A proxy's 404 says nothing about a volume.
         foreign = _PassingError if status in _PASSING_STATUSES else _NodeError

@@ -15,6 +15,7 @@ from mirach_cinder import __version__
 from mirach_cinder.api import Api, Json, MirachError, route, tolerating
 from mirach_cinder.hosts import HostOrders, check_connector, remove_lock
 from mirach_cinder.limits import limits_of
+from mirach_cinder.pools import DEFAULT_POOL, pool_of, settle_pool
 
 LOG = log.getLogger(__name__)
 
@@ -72,18 +73,27 @@ class MirachDriver(driver.VolumeDriver):  # type: ignore[misc]
     def create_cloned_volume(self, volume: objects.Volume, src_vref: objects.Volume) -> None:
         self._create(volume, route("volumes", src_vref.name, "clones"), {"flattenDeep": True}, source=src_vref.name)
 
+    def clone_image(
+        self, context: RequestContext, volume: objects.Volume, image_location: Any, image_meta: Json, image_service: Any
+    ) -> tuple[None, bool]:
+        """Clone nothing. Next Cinder looks for a cached image, in the pool of the volume's record."""
+        settle_pool(volume)
+        return None, False
+
     def _create(self, volume: objects.Volume, path: str, how: Json, source: str) -> None:
         body = {
             "name": volume.name,
             "sizeBytes": volume.size * units.Gi,
             "labels": {"tags": {**_tags(volume), _SOURCE_TAG: source}},
             "limits": limits_of(volume.volume_type_id, volume.size),
+            # Mirach refuses a clone whose parent lies in another.
+            "pool": settle_pool(volume),
             **how,
         }
         made = self._make(path, body, route("volumes", volume.name), ready="AVAILABLE")
         # When a clone of a cached image seems to fail, Cinder asks for an empty volume of the same name.
-        if made["labels"]["tags"].get(_SOURCE_TAG) != source or made["sizeBytes"] != body["sizeBytes"]:
-            raise MirachError(f"there is a volume {volume.name} of another source or size; delete it in Cinder")
+        if made["labels"]["tags"].get(_SOURCE_TAG) != source or any(made[k] != body[k] for k in ("sizeBytes", "pool")):
+            raise MirachError(f"there is a volume {volume.name} of another source, size or pool; delete it in Cinder")
 
     def _make(self, path: str, body: Json, result: str, ready: str) -> Json:
         """Create, or find what an earlier call has begun. That is not done until it is ready: it may be given up."""
@@ -130,9 +140,13 @@ class MirachDriver(driver.VolumeDriver):  # type: ignore[misc]
 
     def retype(
         self, context: RequestContext, volume: objects.Volume, new_type: objects.VolumeType, diff: Json, host: Json
-    ) -> tuple[bool, None]:
+    ) -> tuple[bool, Optional[Json]]:
+        if self._api.call("GET", route("volumes", volume.name))["pool"] != pool_of(new_type.id):
+            # Cinder copies it, if it may migrate.
+            return False, None
         self._set(volume, {"limits": limits_of(new_type.id, volume.size)})
-        return True, None
+        # Else Cinder records the pool that the scheduler has chosen.
+        return True, {"host": volume.host}
 
     def accept_transfer(self, context: RequestContext, volume: objects.Volume, new_user: str, new_project: str) -> None:
         self._set(volume, {"labels": {"tags": {**_tags(volume), "cinder/project": _printable(new_project)}}})
@@ -204,11 +218,11 @@ class MirachDriver(driver.VolumeDriver):  # type: ignore[misc]
 
     def _update_volume_stats(self) -> None:
         try:
-            capacity = self._api.call("GET", route("capacity"), patience_s=_STATS_PATIENCE_S)
+            pools = self._api.call("GET", route("pools"), patience_s=_STATS_PATIENCE_S)["items"]
         except MirachError as e:
             LOG.warning("The back end is down: %s", e.text)
-            capacity = {}
-        for chore in (self._renew_token, self._hosts.end_doubtful) if capacity else ():
+            pools = []
+        for chore in (self._renew_token, self._hosts.end_doubtful) if pools else ():
             try:
                 chore()
             except MirachError as e:
@@ -218,19 +232,26 @@ class MirachDriver(driver.VolumeDriver):  # type: ignore[misc]
             "vendor_name": "Mirach",
             "driver_version": self.VERSION,
             "storage_protocol": "NVMe-TCP",
-            "backend_state": "up" if capacity else "down",
-            "total_capacity_gb": round(capacity.get("totalBytes", 0) / units.Gi, 2),
-            "free_capacity_gb": round(capacity.get("freeBytes", 0) / units.Gi, 2),
-            "provisioned_capacity_gb": round(capacity.get("provisionedBytes", 0) / units.Gi, 2),
+            "sparse_copy_volume": True,
+            "shared_targets": False,
+            # Cinder reads the back end's state from its pools, so there is always one.
+            "pools": [self._pool_stats(pool) for pool in pools if pool["ready"]] or [self._pool_stats({})],
+        }
+
+    def _pool_stats(self, pool: Json) -> Json:
+        return {
+            "pool_name": pool.get("name", DEFAULT_POOL),
+            "backend_state": "up" if pool else "down",
+            "total_capacity_gb": round(pool.get("totalBytes", 0) / units.Gi, 2),
+            "free_capacity_gb": round(pool.get("freeBytes", 0) / units.Gi, 2),
+            "provisioned_capacity_gb": round(pool.get("provisionedBytes", 0) / units.Gi, 2),
             "reserved_percentage": self.configuration.reserved_percentage,
             "max_over_subscription_ratio": self.configuration.max_over_subscription_ratio,
             "thin_provisioning_support": True,
             "thick_provisioning_support": False,
-            "sparse_copy_volume": True,
             "multiattach": True,
             "online_extend_support": True,
             "QoS_support": True,
-            "shared_targets": False,
         }
 
     def _renew_token(self) -> None:

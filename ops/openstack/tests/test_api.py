@@ -63,7 +63,7 @@ def test_without_a_node_the_outcome_is_unknown_and_the_back_end_is_down(driver, 
     with pytest.raises(MirachError, match="no node answered") as raised:
         driver.check_for_setup_error()
     assert raised.value.error == "UNKNOWN_OUTCOME"
-    stats = driver.get_volume_stats(refresh=True)
+    (stats,) = driver.get_volume_stats(refresh=True)["pools"]
     assert (stats["backend_state"], stats["free_capacity_gb"]) == ("down", 0)
 
 

@@ -129,9 +129,12 @@ def test_wrong_specs_make_no_volume(cloud, driver, shown, specs, said):
 
 
 def test_statistics_count_a_new_volume(cloud, driver):
-    before = driver.get_volume_stats(refresh=True)
+    def stats():
+        return next(each for each in driver.get_volume_stats(refresh=True)["pools"] if each["pool_name"] == "default")
+
+    before = stats()
     cloud.volume(size=5)
-    after = driver.get_volume_stats(refresh=True)
+    after = stats()
     assert after["provisioned_capacity_gb"] == before["provisioned_capacity_gb"] + 5
     assert 0 < after["free_capacity_gb"] <= after["total_capacity_gb"]
     assert after["backend_state"] == "up"

@@ -2,7 +2,8 @@
 
 # Calls the plug-in as Proxmox VE does, against a real cluster: MIRACH_ENDPOINT, and for a closed one
 # MIRACH_TOKEN_FILE and MIRACH_CA. With MIRACH_MAP=1 it also maps disks, which takes root, udev, the kernel's nvme-tcp,
-# `mirach` in /usr/bin, a gateway that serves this host, and one that is down.
+# `mirach` in /usr/bin, a gateway that serves this host, and one that is down. MIRACH_POOL names a second pool of a
+# closed cluster, with a quota of 64 MiB.
 
 use v5.36;
 
@@ -101,6 +102,18 @@ subtest 'snapshots and templates' => sub {
     is $plugin->clone_image($scfg, $store, 'base-100-disk-0', 102), 'vm-102-disk-1';
     $plugin->free_image($store, $scfg, $_) for qw(base-100-disk-0 vm-102-disk-0 vm-102-disk-1);
     is_deeply disks(), [], 'a template goes before its clones';
+};
+
+subtest 'a pool' => sub {
+    plan skip_all => 'MIRACH_POOL is not set' if !$ENV{MIRACH_POOL};
+    my $pooled = { %$scfg, 'mirach-pool' => $ENV{MIRACH_POOL} };
+    my $name = $plugin->alloc_image($store, $pooled, 107, 'raw', undef, 1024);
+    is api(GET => "volumes/$store.$name")->{pool}, $ENV{MIRACH_POOL}, 'gets the disks';
+    is_deeply [$plugin->status($store, $pooled)], [64 << 20, 63 << 20, 1 << 20, 1], 'has its own space';
+    like refusal(sub { $plugin->clone_image($scfg, $store, $name, 108) }), qr/INVALID_ARGUMENT.*pool/;
+    like refusal(sub { $plugin->status($store, { %$scfg, 'mirach-pool' => 'none' }) }), qr/NO_SUCH_POOL/;
+    like refusal(sub { $plugin->status($store, { %$scfg, 'mirach-pool' => 'a/b' }) }), qr/not the name/;
+    $plugin->free_image($store, $pooled, $name);
 };
 
 subtest 'a late request spares the next disk of its name' => sub {

@@ -39,12 +39,16 @@ sub properties (@) {
         'mirach-endpoints' => { type => 'string', description => 'HOST:PORT of some nodes, with commas between.' },
         'mirach-token-file' => { type => 'string', description => 'Holds a token of the role platform.' },
         'mirach-ca-file' => { type => 'string', description => "Holds the cluster's CA, in PEM." },
+        # All plug-ins share the names of properties, and RBD's defines `pool`.
+        'mirach-pool' => { type => 'string', description => 'The pool of the disks.', default => 'default' },
     };
 }
 
 sub options (@) {
     return {
         'mirach-endpoints' => {},
+        # Fixed, since a clone lies in the pool of its template.
+        'mirach-pool' => { optional => 1, fixed => 1 },
         map { $_ => { optional => 1 } } qw(mirach-token-file mirach-ca-file content format nodes shared disable bwlimit),
     };
 }
@@ -70,6 +74,12 @@ my sub volume_name ($storeid, $volname) { return spelt("$storeid.", $volname) }
 my sub volume_path ($storeid, $volname) { return 'volumes/' . volume_name($storeid, $volname) }
 
 my sub snapshot_name ($snap) { return spelt('pve-', $snap) }
+
+my sub pool ($scfg) {
+    my $name = $scfg->{'mirach-pool'} // 'default';
+    my ($valid) = $name =~ /\A([a-z0-9][a-z0-9._-]{0,62})\z/ or die "not the name of a Mirach pool: '$name'\n";
+    return $valid;
+}
 
 sub parse_volname ($class, $volname) {
     my ($name, $kind, $vmid) = $volname =~ /\A((vm|base)-(\d+)-[A-Za-z0-9_-]+)\z/
@@ -165,7 +175,7 @@ my sub fence_dead_hosts ($scfg, $path, %also) {
 # ---- the storage ----
 
 sub status ($class, $storeid, $scfg, @) {
-    my $space = call($scfg, GET => 'capacity', undef, patience => 3);
+    my $space = call($scfg, GET => 'pools/' . pool($scfg), undef, patience => 3);
     if ($scfg->{'mirach-token-file'} && time - ($renewed{$storeid} // 0) > $RENEWAL_SECONDS) {
         call($scfg, POST => 'tokens/own', undef, patience => 3, unless => ['FORBIDDEN']);
         $renewed{$storeid} = time;
@@ -203,14 +213,14 @@ sub alloc_image ($class, $storeid, $scfg, $vmid, $fmt, $name, $kib) {
     die "Mirach has only raw disks\n" if $fmt ne 'raw';
     die "the name '$name' does not begin with 'vm-$vmid-'\n" if $name && $name !~ /\Avm-$vmid-/;
     $name ||= $class->find_free_diskname($storeid, $scfg, $vmid);
-    my %volume = (name => volume_name($storeid, $name), sizeBytes => whole_mib($kib * 1024));
+    my %volume = (name => volume_name($storeid, $name), sizeBytes => whole_mib($kib * 1024), pool => pool($scfg));
     call($scfg, POST => 'volumes', { %volume, labels => { tags => { 'pve-storage' => $storeid } } });
     return $name;
 }
 
 sub clone_image ($class, $scfg, $storeid, $volname, $vmid, $snap = undef) {
     my $name = $class->find_free_diskname($storeid, $scfg, $vmid);
-    my %clone = (name => volume_name($storeid, $name), flattenDeep => JSON::PP::true);
+    my %clone = (name => volume_name($storeid, $name), flattenDeep => JSON::PP::true, pool => pool($scfg));
     $clone{snapshot} = snapshot_name($snap) if $snap;
     change($scfg, POST => volume_path($storeid, $volname), '/clones', \%clone);
     return $name;

@@ -2,6 +2,7 @@ package io.mirach.admin;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.IoLimitsChange;
+import io.mirach.model.Pool;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
 import io.mirach.model.VolumeName;
@@ -19,6 +20,8 @@ import java.util.Optional;
  * @param limits those that are to differ from the parent's
  * @param flattenDeep whether the cluster flattens it if it has more than 8 ancestors; may be left
  *     out
+ * @param pool where the caller expects it. A clone lies in its parent's pool, so any other is
+ *     refused
  */
 public record CloneRequest(
         String name,
@@ -26,7 +29,8 @@ public record CloneRequest(
         Optional<Long> sizeBytes,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<VolumeLabels> labels,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<IoLimitsChange> limits,
-        @JsonInclude(JsonInclude.Include.NON_DEFAULT) Boolean flattenDeep) {
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) Boolean flattenDeep,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> pool) {
     public CloneRequest {
         VolumeName.check(name);
         snapshot = Objects.requireNonNullElse(snapshot, Optional.empty());
@@ -34,6 +38,18 @@ public record CloneRequest(
         sizeBytes = Objects.requireNonNullElse(sizeBytes, Optional.empty());
         sizeBytes.ifPresent(Volume::checkSize);
         flattenDeep = Objects.requireNonNullElse(flattenDeep, false);
+        pool.ifPresent(named -> Pool.checkName("pool", named));
+    }
+
+    /** In whichever pool its parent lies. */
+    public CloneRequest(
+            String name,
+            Optional<String> snapshot,
+            Optional<Long> sizeBytes,
+            Optional<VolumeLabels> labels,
+            Optional<IoLimitsChange> limits,
+            Boolean flattenDeep) {
+        this(name, snapshot, sizeBytes, labels, limits, flattenDeep, Optional.empty());
     }
 
     /** With its parent's labels and limits. */

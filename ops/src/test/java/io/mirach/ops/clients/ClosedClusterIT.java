@@ -181,7 +181,9 @@ class ClosedClusterIT {
                         .orElseThrow();
         Path ca = Files.writeString(folder.resolve("ca.pem"), mirach("ca show --pem").run(LIMIT));
 
+        mirach("pool create fast --placement-groups 1 --max-bytes 64MiB").run(LIMIT);
         inHost(DevCluster.projectDir().resolve("ops/proxmox/t/plugin.t").toString())
+                .env("MIRACH_POOL", "fast")
                 .env("MIRACH_ENDPOINT", HOST + ":7410," + HOST + ":7420")
                 .env(
                         "MIRACH_TOKEN_FILE",

@@ -10,6 +10,7 @@ import io.mirach.ops.csi.wire.ControllerPublishVolumeRequest;
 import io.mirach.ops.csi.wire.ControllerUnpublishVolumeRequest;
 import io.mirach.ops.csi.wire.DeleteSnapshotRequest;
 import io.mirach.ops.csi.wire.DeleteVolumeRequest;
+import io.mirach.ops.csi.wire.GetCapacityRequest;
 import io.mirach.ops.csi.wire.ListSnapshotsRequest;
 import io.mirach.ops.csi.wire.ValidateVolumeCapabilitiesRequest;
 
@@ -17,6 +18,7 @@ import io.mirach.ops.csi.wire.ValidateVolumeCapabilitiesRequest;
 public final class ControllerService {
     private static final int CREATE_DELETE_VOLUME = 1;
     private static final int PUBLISH_UNPUBLISH_VOLUME = 2;
+    private static final int GET_CAPACITY = 4;
     private static final int CREATE_DELETE_SNAPSHOT = 5;
     private static final int LIST_SNAPSHOTS = 6;
     private static final int CLONE_VOLUME = 7;
@@ -37,6 +39,7 @@ public final class ControllerService {
                         Rpc.capabilities(
                                 CREATE_DELETE_VOLUME,
                                 PUBLISH_UNPUBLISH_VOLUME,
+                                GET_CAPACITY,
                                 CREATE_DELETE_SNAPSHOT,
                                 LIST_SNAPSHOTS,
                                 CLONE_VOLUME,
@@ -47,6 +50,7 @@ public final class ControllerService {
                         io.mirach.ops.csi.wire.CreateVolumeRequest.getDefaultInstance(),
                         volumes::create)
                 .order("DeleteVolume", DeleteVolumeRequest.getDefaultInstance(), volumes::delete)
+                .method("GetCapacity", GetCapacityRequest.getDefaultInstance(), volumes::capacity)
                 .method(
                         "ControllerExpandVolume",
                         ControllerExpandVolumeRequest.getDefaultInstance(),

@@ -1,6 +1,7 @@
 package io.mirach.ops.csi.controller;
 
 import io.mirach.model.IoLimitsChange;
+import io.mirach.model.Pool;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -8,9 +9,11 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** What a storage class and the provisioner say of a new volume. */
-record Parameters(IoLimitsChange limits, Map<String, String> tags) {
+record Parameters(IoLimitsChange limits, Map<String, String> tags, String pool) {
+    private static final String POOL = "pool";
     private static final String OF_KUBERNETES = "csi.storage.k8s.io/";
     private static final List<String> LIMITS =
             List.of("readIops", "writeIops", "readBytesPerSecond", "writeBytesPerSecond");
@@ -23,7 +26,7 @@ record Parameters(IoLimitsChange limits, Map<String, String> tags) {
 
     /** Fails with an IllegalArgumentException. Each limit is named, so a clone inherits none. */
     static Parameters of(Map<String, String> given) {
-        requireKnown(given, LIMITS);
+        requireKnown(given, Stream.concat(Stream.of(POOL), LIMITS.stream()).toList());
         List<Optional<Long>> limits =
                 LIMITS.stream()
                         .map(key -> Optional.of(number(key, given.getOrDefault(key, "0"))))
@@ -39,7 +42,8 @@ record Parameters(IoLimitsChange limits, Map<String, String> tags) {
                         limits.get(2),
                         limits.get(3),
                         Optional.empty()),
-                tags);
+                tags,
+                Pool.checkName(POOL, given.getOrDefault(POOL, Pool.DEFAULT)));
     }
 
     /** A misspelt limit must not pass for none. */

@@ -7,6 +7,8 @@ import io.mirach.admin.CreateVolumeRequest;
 import io.mirach.admin.PlatformClient;
 import io.mirach.admin.ResizeRequest;
 import io.mirach.admin.VolumeView;
+import io.mirach.admin.pool.PoolClient;
+import io.mirach.admin.pool.PoolView;
 import io.mirach.model.Block;
 import io.mirach.model.IoLimitsChange;
 import io.mirach.model.SnapshotName;
@@ -23,8 +25,11 @@ import io.mirach.ops.csi.wire.ControllerExpandVolumeRequest;
 import io.mirach.ops.csi.wire.ControllerExpandVolumeResponse;
 import io.mirach.ops.csi.wire.CreateVolumeResponse;
 import io.mirach.ops.csi.wire.DeleteVolumeRequest;
+import io.mirach.ops.csi.wire.GetCapacityRequest;
+import io.mirach.ops.csi.wire.GetCapacityResponse;
 import io.mirach.ops.csi.wire.ValidateVolumeCapabilitiesRequest;
 import io.mirach.ops.csi.wire.ValidateVolumeCapabilitiesResponse;
+import io.mirach.ops.csi.wire.VolumeCapability;
 import io.mirach.ops.csi.wire.VolumeContentSource;
 import java.util.HashMap;
 import java.util.List;
@@ -53,7 +58,8 @@ record Volumes(Cluster cluster, Turns turns, Patience patience) {
             long floorBytes,
             String source,
             VolumeLabels labels,
-            IoLimitsChange limits) {}
+            IoLimitsChange limits,
+            String pool) {}
 
     CreateVolumeResponse create(io.mirach.ops.csi.wire.CreateVolumeRequest request)
             throws InterruptedException {
@@ -100,7 +106,13 @@ record Volumes(Cluster cluster, Turns turns, Patience patience) {
         }
         VolumeLabels labels = new VolumeLabels(VolumeLabels.DEFAULT_PROJECT, tags);
         return new Wish(
-                cluster.nameFor(csiName), sizes, floorBytes, source, labels, parameters.limits());
+                cluster.nameFor(csiName),
+                sizes,
+                floorBytes,
+                source,
+                labels,
+                parameters.limits(),
+                parameters.pool());
     }
 
     private static String source(VolumeContentSource source) {
@@ -121,10 +133,11 @@ record Volumes(Cluster cluster, Turns turns, Patience patience) {
         VolumeView volume = look.get().orElseGet(() -> make(client, wish));
         if (!wish.sizes().allows(volume.sizeBytes())
                 || !wish.source().equals(volume.labels().tags().getOrDefault(SOURCE_TAG, ""))
+                || !wish.pool().equals(volume.pool())
                 || !wish.limits().applyTo(volume.limits()).equals(volume.limits())) {
             throw Rpc.failure(
                     Status.ALREADY_EXISTS,
-                    "volume " + wish.name() + " has another size, source or limit");
+                    "volume " + wish.name() + " has another size, source, pool or limit");
         }
         Predicate<VolumeView> usable = now -> now.state() == Volume.State.AVAILABLE;
         return usable.test(volume)
@@ -148,7 +161,8 @@ record Volumes(Cluster cluster, Turns turns, Patience patience) {
                             0,
                             false,
                             wish.labels(),
-                            Optional.of(wish.limits())));
+                            Optional.of(wish.limits()),
+                            Optional.of(wish.pool())));
         }
         Optional<SnapshotName> snapshot = SnapshotName.parse(wish.source());
         String parent = snapshot.map(SnapshotName::volume).orElse(wish.source());
@@ -165,7 +179,33 @@ record Volumes(Cluster cluster, Turns turns, Patience patience) {
                         Optional.of(sizeBytes),
                         Optional.of(wish.labels()),
                         Optional.of(wish.limits()),
-                        true));
+                        true,
+                        Optional.of(wish.pool())));
+    }
+
+    /** There is no space for a volume that cannot be created. */
+    GetCapacityResponse capacity(GetCapacityRequest request) throws InterruptedException {
+        String name = Parameters.of(request.getParametersMap()).pool();
+        PoolView pool = cluster.call(client -> new PoolClient(client).one(name));
+        // A caller may send a capability without an access mode.
+        boolean offered =
+                request.getVolumeCapabilitiesList().stream()
+                        .filter(
+                                each ->
+                                        each.getAccessMode().getMode()
+                                                != VolumeCapability.Mode.UNKNOWN)
+                        .allMatch(each -> Access.of(each).objection().isEmpty());
+        return GetCapacityResponse.newBuilder()
+                .setAvailableCapacity(
+                        offered && pool.ready()
+                                ? pool.freeBytes()
+                                        .orElseThrow(
+                                                () ->
+                                                        Rpc.failure(
+                                                                Status.PERMISSION_DENIED,
+                                                                "the driver's token may not see the free space"))
+                                : 0)
+                .build();
     }
 
     void delete(DeleteVolumeRequest request) throws InterruptedException {

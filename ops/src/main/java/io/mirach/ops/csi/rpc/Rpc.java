@@ -179,7 +179,7 @@ public final class Rpc {
                     Status.FAILED_PRECONDITION;
             case NO_SPACE, OVER_QUOTA, TOO_MANY_SNAPSHOTS -> Status.RESOURCE_EXHAUSTED;
             case OUT_OF_RANGE, WOULD_SHRINK -> Status.OUT_OF_RANGE;
-            case INVALID_ARGUMENT -> Status.INVALID_ARGUMENT;
+            case INVALID_ARGUMENT, NO_SUCH_POOL -> Status.INVALID_ARGUMENT;
             case FORBIDDEN -> Status.PERMISSION_DENIED;
             case UNAUTHENTICATED -> Status.UNAUTHENTICATED;
             // An earlier call, whose answer was lost, has just taken effect.

@@ -94,6 +94,13 @@ public final class CloneAdmin {
             throw new MirachException(
                     ErrorCode.VOLUME_EXISTS, "there is a volume '" + request.name() + "' already");
         }
+        String pool = image.poolOf(parent);
+        if (!request.pool().orElse(pool).equals(pool)) {
+            throw new MirachException(
+                    ErrorCode.INVALID_ARGUMENT,
+                    "volume %s and its clones lie in pool %s, not in %s"
+                            .formatted(parent.name(), pool, request.pool().orElseThrow()));
+        }
         return request.snapshot()
                 .map(name -> SnapshotAdmin.require(parent, new SnapshotName(parent.name(), name)))
                 .map(

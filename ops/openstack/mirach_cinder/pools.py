@@ -1,0 +1,27 @@
+"""A volume's type alone chooses its pool."""
+
+from typing import Optional
+
+from cinder import objects
+from cinder.volume import volume_types, volume_utils
+
+DEFAULT_POOL = "default"
+
+
+def pool_of(volume_type_id: Optional[str]) -> str:
+    """Return the pool that the type names, in either spelling of Cinder's CapabilitiesFilter."""
+    specs: dict[str, str] = volume_types.get_volume_type_extra_specs(volume_type_id) if volume_type_id else {}
+    return specs.get("pool_name", specs.get("capabilities:pool_name", DEFAULT_POOL))
+
+
+def settle_pool(volume: objects.Volume) -> str:
+    """Return the pool of a new volume, and correct Cinder's record of it.
+
+    For a type that names no pool the scheduler takes any. A filter function cannot prevent that: DriverFilter is off
+    by default, and it would also refuse snapshots, which come without a type.
+    """
+    pool = pool_of(volume.volume_type_id)
+    if volume_utils.extract_host(volume.host, "pool") != pool:
+        volume.host = volume_utils.append_host(volume_utils.extract_host(volume.host), pool)
+        volume.save()
+    return pool
