@@ -14,6 +14,7 @@ import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotTree;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
+import io.mirach.protocol.ErrorCode;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -55,6 +56,15 @@ final class Adoption {
         if (known.map(volume -> volume.state() == Volume.State.DELETING)
                 .orElse(stock.held().isEmpty())) {
             return MetaTransition.unchanged(state);
+        }
+        if (known.isEmpty() && hasSlotsWithoutPlace()) {
+            return MetaTransition.refuse(
+                    state,
+                    ErrorCode.CONFLICT,
+                    "volume "
+                            + stock.volume().value()
+                            + " had slots in placement groups that the map has missed, and only a new"
+                            + " group can take them: mirach pool set POOL --placement-groups N");
         }
         Volume volume =
                 withGapsTold(withOrigin(withSize(withLayers(known.orElseGet(this::found)))));
@@ -148,6 +158,12 @@ final class Adoption {
                                         .or(() -> spare)
                                         .orElseThrow())
                 .toList();
+    }
+
+    private boolean hasSlotsWithoutPlace() {
+        long served = stock.slotBits().values().stream().reduce(0L, (one, other) -> one | other);
+        return Long.bitCount(served) < Slot.COUNT
+                && image.placementGroups().keySet().stream().noneMatch(this::lacksIt);
     }
 
     private boolean lacksIt(PlacementGroupId group) {

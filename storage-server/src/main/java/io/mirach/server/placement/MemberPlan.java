@@ -198,9 +198,15 @@ final class MemberPlan {
                         .allMatch(replica -> members.voters().contains(replica.dataDir()));
         return members.voters().stream()
                 .filter(voter -> complete && !known.contains(voter))
-                .filter(voter -> areProven(group) || !view.isUseful(voter))
+                .filter(voter -> !view.isUseful(voter) || (areProven(group) && canSpareOne(view)))
                 .findFirst()
                 .flatMap(voter -> without(group, view, voter));
+    }
+
+    /** Whether the useful voters stay a majority if one of them goes. */
+    private static boolean canSpareOne(LeaderView view) {
+        Set<UUID> voters = view.members().voters();
+        return 2 * (voters.stream().filter(view::isUseful).count() - 1) > voters.size() - 1;
     }
 
     private static Optional<Step> without(GroupInSight group, LeaderView view, UUID dir) {

@@ -160,14 +160,24 @@ final class MovePlan {
      * See {@link WithinDomain}: it would wait for a repair, which waits for the group's one move.
      */
     private boolean wouldWaitWithinDomain(GroupInSight group, Replica from) {
-        return sight.rooms().containsKey(from.dataDir()) && lacksAnother(group, from);
+        boolean votes =
+                group.known()
+                        .filter(view -> view.members().voters().contains(from.dataDir()))
+                        .isPresent();
+        return votes && sight.rooms().containsKey(from.dataDir()) && lacksAnother(group, from);
     }
 
     private boolean lacksAnother(GroupInSight group, Replica one) {
         return group.replicaSet().replicas().stream()
                 .filter(other -> !other.equals(one))
-                .flatMap(other -> reasonToLeave(group, other).stream())
-                .anyMatch(reason -> reason != Reason.DRAIN);
+                .anyMatch(other -> needsRepair(group, other));
+    }
+
+    /** When many nodes are away, such as a zone, only a drain replaces them. */
+    private boolean needsRepair(GroupInSight group, Replica member) {
+        return reasonToLeave(group, member)
+                .filter(reason -> reason != Reason.DRAIN || !sight.up().contains(member.node()))
+                .isPresent();
     }
 
     private boolean isOverfull(GroupInSight group, Replica replica) {

@@ -78,6 +78,36 @@ class MetaRebuildTest {
     }
 
     @Test
+    void aVolumeWithSlotsInMissedGroupsAsksForAnotherGroup() {
+        MetaState state = rebuilt(MetaFixtures.after(MetaFixtures.form()), Optional.empty());
+        MetaCommand stock =
+                new RecoveryCommand.AdoptVolume(
+                        DB,
+                        Map.of(
+                                new PlacementGroupId(1),
+                                1L,
+                                new PlacementGroupId(2),
+                                2L,
+                                new PlacementGroupId(3),
+                                4L),
+                        List.of(HELD));
+
+        assertThat(MetaTransition.apply(state, stock).reply().detail())
+                .contains("--placement-groups");
+
+        Pool pool = Pool.first(Pool.DEFAULT_CLASS, Optional.of(1));
+        MetaState grown = MetaTransition.apply(state, MetaFixtures.addGroup(pool, 3)).next();
+        assertThat(
+                        MetaTransition.apply(grown, stock)
+                                .next()
+                                .recovery()
+                                .orElseThrow()
+                                .findings()
+                                .get("1"))
+                .contains("has lost what it had in " + new PlacementGroupId(4));
+    }
+
+    @Test
     void aRollbackIsNotCarriedOut() {
         Volume volume = after(new SnapshotCommand.RollBack(DB, 1, Optional.empty(), 0));
         assertThat(volume.head()).isEqualTo(HELD.head());
