@@ -27,15 +27,22 @@ final class GrowthPlan {
     private GrowthPlan() {}
 
     static Optional<Step> next(Load load) {
+        long beingCreated =
+                load.groups.stream()
+                        .filter(group -> group.seen.isNew())
+                        .filter(
+                                group ->
+                                        group.replicas.stream()
+                                                .allMatch(replica -> load.dir(replica).isPresent()))
+                        .count();
+        if (beingCreated >= GROUPS_AT_ONCE) {
+            return Optional.empty();
+        }
         Map<String, Size> sizes = new TreeMap<>();
         Layout.of(load.image)
                 .pools()
                 .forEach((name, pool) -> sizes.put(name, new Size(pool, 0, 0)));
         for (Load.Weighed group : load.groups) {
-            if (group.seen.isNew()
-                    && group.replicas.stream().allMatch(replica -> load.dir(replica).isPresent())) {
-                return Optional.empty(); // One batch at a time.
-            }
             if (!group.seen.isMeta()) {
                 sizes.compute(
                         group.seen.pool().name(),

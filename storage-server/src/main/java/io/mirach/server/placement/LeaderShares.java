@@ -18,6 +18,8 @@ final class LeaderShares {
     private static final double TOLERANCE = 0.1;
     // Of the square of what is shifted, so that ties do not flap.
     private static final double LEAST_GAIN = 0.1;
+    // So long all wait for a new leader's count, without which the shares would be wrong.
+    private static final long COUNTED_WITHIN_MS = 600_000;
 
     private static final class Node {
         double share;
@@ -62,14 +64,18 @@ final class LeaderShares {
         LeaderShares byBytes = new LeaderShares(load);
         LeaderShares byNumber = new LeaderShares(load);
         for (Load.Weighed group : load.groups) {
-            if (group.seen.isMeta() || (!group.counted && group.seen.leader().isEmpty())) {
-                continue;
-            }
-            if (!group.counted) {
+            if (!group.counted
+                    && group.seen
+                            .leader()
+                            .filter(view -> view.stableMs() < COUNTED_WITHIN_MS)
+                            .isPresent()) {
                 return List.of();
             }
+            if (group.seen.isMeta() || !group.counted) {
+                continue;
+            }
             if (group.bytes >= Load.EMPTY_BYTES) {
-                byBytes.add(group.seen, group.bytes);
+                byBytes.add(group.seen, (double) group.bytes);
             } else {
                 byNumber.add(group.seen, 1);
             }

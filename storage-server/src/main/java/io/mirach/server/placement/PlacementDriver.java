@@ -8,9 +8,6 @@ import io.mirach.model.StorageNode;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
-import java.util.UUID;
-import java.util.stream.Collectors;
 
 /**
  * Says what is to be done next for nodes and groups, from the map and what is seen of the groups.
@@ -21,16 +18,6 @@ public final class PlacementDriver {
     public static final long LEADER_REST_MS = 10_000;
 
     private PlacementDriver() {}
-
-    /** The data dirs with a replica that has to leave and finds no place, each with the reason. */
-    public static Map<UUID, String> stuck(ClusterImage image, ClusterSight sight) {
-        return prospect(image, sight).stuck().stream()
-                .collect(
-                        Collectors.toMap(
-                                each -> each.replica().dataDir(),
-                                Prospect.Finding::why,
-                                (one, other) -> other));
-    }
 
     /** Takes as long as a plan. */
     public static Prospect prospect(ClusterImage image, ClusterSight sight) {

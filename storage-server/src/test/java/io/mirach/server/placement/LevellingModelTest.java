@@ -77,8 +77,8 @@ class LevellingModelTest {
         }
     }
 
-    private void assertShare(String what, double bytes, double share) {
-        assertThat(bytes)
+    private void assertShare(String what, long bytes, double share) {
+        assertThat((double) bytes)
                 .as(what)
                 .isCloseTo(
                         share,
