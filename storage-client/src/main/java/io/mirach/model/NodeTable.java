@@ -1,6 +1,7 @@
 package io.mirach.model;
 
 import java.util.AbstractMap;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -15,7 +16,8 @@ public final class NodeTable extends AbstractMap<String, StorageNode> {
     private NodeTable(Map<String, StorageNode> nodes) {
         Map<UUID, StorageNode> dirs = new HashMap<>();
         nodes.values().forEach(node -> node.dataDirs().forEach(dir -> dirs.put(dir.id(), node)));
-        byName = Map.copyOf(nodes);
+        // Map.copyOf probes linearly, and numbered names have neighbouring hashes.
+        byName = Collections.unmodifiableMap(new HashMap<>(nodes));
         byDataDir = Map.copyOf(dirs);
     }
 

@@ -7,6 +7,7 @@ import io.mirach.server.placement.Load.Dir;
 import io.mirach.server.placement.Load.Weighed;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -52,7 +53,16 @@ final class Departure {
                 && !room.deviceClass().equals(group.seen.pool().deviceClass());
     }
 
-    int costInRackOf(StorageNode node) {
+    boolean costsLessInAny(int cost, Collection<StorageNode> racks) {
+        for (StorageNode node : racks) {
+            if (costInRackOf(node) < cost) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private int costInRackOf(StorageNode node) {
         return FailureDomains.cost(group.seen.pool(), node, others);
     }
 

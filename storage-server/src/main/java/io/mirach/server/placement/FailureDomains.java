@@ -37,6 +37,13 @@ final class FailureDomains {
                 : zones * SHARED_ZONE + racks * SHARED_RACK + (led ? 0 : NONE_IN_LEADING_ZONE);
     }
 
+    /**
+     * If not, any node of a zone tells whether a replica with that cost would be better off there.
+     */
+    static boolean dependsOnRack(Pool pool, int cost) {
+        return pool.domain() == Pool.Domain.RACK || cost % NONE_IN_LEADING_ZONE != 0;
+    }
+
     static boolean mayLead(Pool pool, StorageNode node) {
         return pool.leadingZone().isEmpty() || pool.leadingZone().get().equals(node.zone());
     }

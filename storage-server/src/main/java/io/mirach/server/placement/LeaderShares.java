@@ -4,6 +4,7 @@ import io.mirach.model.Replica;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -137,9 +138,18 @@ final class LeaderShares {
         // With few groups, the node that leads too much may share none with the one that leads too
         // little.
         if (best.isEmpty()) {
+            Map<Node, List<Shift>> toUnder = new HashMap<>();
+            nodes.values()
+                    .forEach(
+                            node ->
+                                    toUnder.put(
+                                            node,
+                                            node.shifts.stream()
+                                                    .filter(shift -> shift.to().isUnder())
+                                                    .toList()));
             for (Node from : nodes.values()) {
                 for (Shift first : from.shifts) {
-                    for (Shift last : first.to().shifts) {
+                    for (Shift last : from.isOver() ? first.to().shifts : toUnder.get(first.to())) {
                         consider(from, first, last);
                     }
                 }

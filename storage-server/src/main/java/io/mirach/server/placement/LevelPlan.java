@@ -17,6 +17,7 @@ import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -87,26 +88,31 @@ final class LevelPlan {
 
     /** To the pool's class, and to fewer shared failure domains. */
     private void spread() {
-        Collection<StorageNode> onePerRack =
-                load.image.nodes().values().stream()
-                        .collect(
-                                Collectors.toMap(
-                                        node -> List.of(node.zone(), node.rack()),
-                                        node -> node,
-                                        (one, other) -> one))
-                        .values();
+        Collection<StorageNode> racks = onePer(node -> node.zone() + "/" + node.rack());
+        Collection<StorageNode> zones = onePer(StorageNode::zone);
         for (Weighed group : load.groups) {
-            for (int i = 0; i < group.replicas.size() && isMovable(group); i++) {
+            for (int i = 0; i < group.replicas.size(); i++) {
                 Departure replica = new Departure(load, group, group.replicas.get(i));
                 int cost = replica.cost();
                 if (cost > 0
-                        && onePerRack.stream()
-                                .anyMatch(node -> replica.costInRackOf(node) < cost)) {
+                        && replica.costsLessInAny(
+                                cost,
+                                FailureDomains.dependsOnRack(group.seen.pool(), cost)
+                                        ? racks
+                                        : zones)
+                        && isMovable(group)) {
                     replica.best(to -> replica.costAt(to) < cost)
                             .ifPresent(to -> add(replica, to, true));
                 }
             }
         }
+    }
+
+    private Collection<StorageNode> onePer(Function<StorageNode, String> domain) {
+        return List.copyOf(
+                load.image.nodes().values().stream()
+                        .collect(Collectors.toMap(domain, node -> node, (one, other) -> one))
+                        .values());
     }
 
     /** Levels the dirs of a class by its heavy replicas alone, or then by moving the light ones. */

@@ -249,9 +249,8 @@ final class MovePlan {
     }
 
     private Optional<Reason> reasonToLeave(Replica replica) {
-        StorageNode node = image.nodes().get(replica.node());
-        boolean exists = node != null && node.dataDir(replica.dataDir()).isPresent();
-        if (!exists) {
+        StorageNode node = image.nodeOfDataDir(replica.dataDir()).orElse(null);
+        if (node == null) {
             return Optional.of(Reason.GONE);
         }
         if (sight.disks().lost().contains(replica.dataDir())

@@ -37,7 +37,7 @@ public final class ReplicaPlacement {
     }
 
     private final Load load;
-    private final Map<Dir, Integer> addedToDir = new HashMap<>();
+    private final int[] addedToDir;
     private final Map<Dir, Integer> leadersOfDir = new HashMap<>();
     private final Map<Load.Host, Integer> addedToNode = new HashMap<>();
     private final Map<Load.Host, Integer> leadersOfNode = new HashMap<>();
@@ -45,6 +45,7 @@ public final class ReplicaPlacement {
 
     ReplicaPlacement(Load load) {
         this.load = load;
+        this.addedToDir = new int[load.classes().stream().mapToInt(List::size).sum()];
     }
 
     /**
@@ -132,7 +133,7 @@ public final class ReplicaPlacement {
             chosen.add(dir.get());
         }
         for (Dir dir : chosen) {
-            addedToDir.merge(dir, 1, Integer::sum);
+            addedToDir[dir.index]++;
             addedToNode.merge(dir.host, 1, Integer::sum);
             chosen.forEach(other -> together.merge(List.of(dir.host, other.host), 1, Integer::sum));
         }
@@ -202,6 +203,6 @@ public final class ReplicaPlacement {
     }
 
     private double fill(Dir dir) {
-        return (dir.groups.size() + addedToDir.getOrDefault(dir, 0) + 0.5) / dir.capacity();
+        return (dir.groups.size() + addedToDir[dir.index] + 0.5) / dir.capacity();
     }
 }
