@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * DevProcessesIT}, what kill -9 leaves in {@code KillEverythingIT}.
  */
 @Tag("slow")
+@Tag("long")
 class DevIT {
     private static final Duration SOON = Duration.ofSeconds(60);
     private static final int VOLUME_BYTES = 16 << 20;

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What people bring to import, and how they stop it. A volume that is there is whole. */
 @Tag("slow")
+@Tag("long")
 class ImportIT {
     private static final Duration LIMIT = Duration.ofMinutes(3);
     private static final int SIGTERM = 143;

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
  * same volume behind two gateways. It holds LUKS.
  */
 @Tag("slow")
+@Tag("long")
 class LiveMigrationIT {
     private static final Duration SOON = Duration.ofMinutes(1);
     private static final String KEY = "secret,id=key,data=passphrase";

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** LUKS in the hypervisor, of both kinds in docs/encryption.md. */
 @Tag("slow")
+@Tag("long")
 class LuksIT {
     private static final Duration LIMIT = Duration.ofMinutes(1);
     private static final String SECRET = "for the eyes of the guest alone;";

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
  * waited for, instead of the first of each.
  */
 @Tag("slow")
+@Tag("long")
 class OverloadIT {
     private static final int CONNECTIONS = 64;
     private static final boolean ALL = "all".equals(System.getProperty("mirach.overload"));

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Snapshots as an administrator and qemu's tools see them. */
 @Tag("slow")
+@Tag("long")
 class SnapshotClientsIT {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 

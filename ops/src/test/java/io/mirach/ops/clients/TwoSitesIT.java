@@ -37,6 +37,7 @@ import software.amazon.awssdk.core.sync.RequestBody;
  * takes its time.
  */
 @Tag("slow")
+@Tag("long")
 class TwoSitesIT {
     private static final String BUCKET = "backups";
     private static final int MIB = 1 << 20;
