@@ -34,7 +34,6 @@ import io.mirach.admin.HostOrderView;
 import io.mirach.admin.PlatformClient;
 import io.mirach.admin.VolumeView;
 import io.mirach.admin.access.AccessClient;
-import io.mirach.admin.pool.PoolClient;
 import io.mirach.cli.CliClock;
 import io.mirach.model.IoLimits;
 import io.mirach.model.VolumeLabels;
@@ -45,8 +44,6 @@ import io.mirach.ops.csi.rpc.NodeId;
 import io.mirach.ops.csi.wire.ControllerExpandVolumeResponse;
 import io.mirach.ops.csi.wire.CreateVolumeRequest;
 import io.mirach.ops.csi.wire.DeleteSnapshotRequest;
-import io.mirach.ops.csi.wire.GetCapacityRequest;
-import io.mirach.ops.csi.wire.GetCapacityResponse;
 import io.mirach.ops.csi.wire.ListSnapshotsRequest;
 import io.mirach.ops.csi.wire.ListSnapshotsResponse;
 import io.mirach.ops.csi.wire.Snapshot;
@@ -166,35 +163,7 @@ class CsiIT {
 
     @Test
     void aClassChoosesThePoolAndNoCloneLeavesIt() {
-        cluster.asRoot(1, "pool create fast --placement-groups 1 --max-bytes 64MiB");
-        await().atMost(LIMIT).until(() -> new PoolClient(cluster.root()).one("fast").ready());
-        CreateVolumeRequest.Builder request =
-                creation("pooled", 8 * MIB).putParameters("pool", "fast");
-        String volume = csi.create(request).getVolumeId();
-        assertThat(cluster.root().volume(volume).pool()).isEqualTo("fast");
-        assertThat(csi.create(request).getVolumeId()).isEqualTo(volume);
-        csi.refuses(request.clearParameters(), ALREADY_EXISTS, "pool");
-        csi.refuses(creation("x", MIB).putParameters("pool", "none"), INVALID_ARGUMENT, "none");
-
-        GetCapacityRequest.Builder space =
-                GetCapacityRequest.newBuilder()
-                        .putParameters("pool", "fast")
-                        .addVolumeCapabilities(mount("", Mode.UNKNOWN));
-        GetCapacityResponse none = GetCapacityResponse.getDefaultInstance();
-        assertThat(csi.call(space, none).getAvailableCapacity()).isEqualTo(56 * MIB);
-        space.addVolumeCapabilities(mount("ntfs", Mode.SINGLE_NODE_WRITER));
-        assertThat(csi.call(space, none)).isEqualTo(none);
-        csi.refuses(space.putParameters("pool", "none"), INVALID_ARGUMENT, "none");
-
-        CreateVolumeRequest.Builder clone = creation("pooled clone", 0);
-        csi.refuses(clone.setVolumeContentSource(source(volume)), INVALID_ARGUMENT, "pool fast");
-        String snapshot = csi.snapshot(volume, "pooled snapshot").getSnapshotId();
-        csi.call(deletion(volume));
-        csi.refuses(clone.setVolumeContentSource(source(snapshot)), INVALID_ARGUMENT, "pool fast");
-        String restored = csi.create(clone.putParameters("pool", "fast")).getVolumeId();
-        assertThat(cluster.root().volume(restored).pool()).isEqualTo("fast");
-        csi.call(deletion(restored));
-        csi.call(dropping(snapshot));
+        new PooledClaims(cluster, csi).check();
     }
 
     @Test

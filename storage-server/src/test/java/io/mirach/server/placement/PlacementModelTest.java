@@ -43,8 +43,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 class PlacementModelTest {
     private static final int ROUNDS = 400;
 
-    private record Planned(Step step, ClusterImage image) {}
-
     private final Map<UUID, RaftGroupModel> groups = new HashMap<>();
     private final Set<String> down = new TreeSet<>();
     private final DisksModel disks = new DisksModel(this::image, this::log);
@@ -416,7 +414,7 @@ class PlacementModelTest {
     }
 
     private void churn(int roundsPerEvent) {
-        List<Planned> late = new ArrayList<>();
+        List<Step> late = new ArrayList<>();
         for (int round = 0; round < ROUNDS; round++) {
             nowMs++;
             if (random.nextInt(roundsPerEvent) == 0) {
@@ -428,11 +426,11 @@ class PlacementModelTest {
                     take(step);
                     check();
                 } else {
-                    late.add(new Planned(step, image()));
+                    late.add(step);
                 }
             }
             if (!late.isEmpty() && random.nextInt(2) == 0) {
-                take(late.remove(random.nextInt(late.size())).step());
+                take(late.remove(random.nextInt(late.size())));
                 check();
             }
             if (random.nextInt(3) == 0) {
