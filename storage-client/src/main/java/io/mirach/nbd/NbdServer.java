@@ -254,10 +254,11 @@ public final class NbdServer {
     }
 
     private void onSessionGone(NbdSession session) {
-        sessions.remove(session);
-        if (!session.hasGivenWay()) {
+        // Counted out first: once it is removed, another loop may end the closing.
+        if (session.leavePlace()) {
             connections.decrementAndGet();
         }
+        sessions.remove(session);
         if (closing && sessions.isEmpty()) {
             allLeft.complete(null);
         }

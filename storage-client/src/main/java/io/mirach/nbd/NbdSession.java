@@ -130,7 +130,7 @@ public final class NbdSession extends ChannelInboundHandlerAdapter {
 
     /** Ends the session in favour of another; false if that was asked before. Thread-safe. */
     boolean giveWay() {
-        if (!gaveWay.compareAndSet(false, true)) {
+        if (!leavePlace()) {
             return false;
         }
         onLoop(
@@ -141,8 +141,9 @@ public final class NbdSession extends ChannelInboundHandlerAdapter {
         return true;
     }
 
-    boolean hasGivenWay() {
-        return gaveWay.get();
+    /** Its place among the connections; true only the first time. */
+    boolean leavePlace() {
+        return gaveWay.compareAndSet(false, true);
     }
 
     /** Goes on after a phase had said that it cannot. */
