@@ -64,7 +64,7 @@ public final class ClusterRouting {
         this.meta =
                 router(
                         new LeaderRouter.Group(
-                                "meta group", ClusterImage::metaReplicas, Optional.empty()));
+                                "meta group", ClusterImage::metaReplicas, Optional.empty(), true));
     }
 
     /** The meta group's leader. */
@@ -104,7 +104,8 @@ public final class ClusterRouting {
                             PlacementGroup group = current.placementGroups().get(id);
                             return group == null ? NO_REPLICAS : group.replicaSet();
                         },
-                        Optional.ofNullable(now).map(PlacementGroup::preferredLeader)));
+                        Optional.ofNullable(now).map(PlacementGroup::preferredLeader),
+                        false));
     }
 
     private LeaderRouter router(LeaderRouter.Group group) {

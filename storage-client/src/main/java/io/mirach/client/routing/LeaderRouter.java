@@ -64,9 +64,16 @@ public final class LeaderRouter {
         }
     }
 
-    /** What the members are in a cluster map, and who is asked first. */
+    /**
+     * What the members are in a cluster map, and who is asked first.
+     *
+     * @param ledByAny whether a hint counts that names none of them
+     */
     record Group(
-            String name, Function<ClusterImage, ReplicaSet> replicas, Optional<UUID> firstGuess) {}
+            String name,
+            Function<ClusterImage, ReplicaSet> replicas,
+            Optional<UUID> firstGuess,
+            boolean ledByAny) {}
 
     private static final class Call {
         final RoutedRequest request;
@@ -173,7 +180,7 @@ public final class LeaderRouter {
         boolean isScout;
         synchronized (lock) {
             isScout = scout == call;
-            target = isScout ? Optional.empty() : find(targets, leader);
+            target = isScout ? Optional.empty() : findLeader(targets, leader);
             if (target.isEmpty()) {
                 if (!isScout && scout != null) {
                     park(call);
@@ -209,7 +216,7 @@ public final class LeaderRouter {
         if (call.lastFailure != null && call.lastFailure.leaderHint().isPresent()) {
             UUID hint = call.lastFailure.leaderHint().get();
             Optional<Target> hinted =
-                    hint.equals(lastTried) ? Optional.empty() : find(targets, hint);
+                    hint.equals(lastTried) ? Optional.empty() : findLeader(targets, hint);
             if (hinted.isPresent()) {
                 return hinted;
             }
@@ -465,6 +472,20 @@ public final class LeaderRouter {
                                 current.nodes(),
                                 List.copyOf(targets)));
         return targets;
+    }
+
+    /**
+     * A voter of the meta group may be elected after the map has dropped it. Without heartbeats it
+     * would never hand over.
+     */
+    private Optional<Target> findLeader(List<Target> targets, UUID dataDir) {
+        Optional<Target> member = find(targets, dataDir);
+        if (member.isPresent() || dataDir == null || !group.ledByAny()) {
+            return member;
+        }
+        return image.get()
+                .nodeOfDataDir(dataDir)
+                .map(node -> new Target(dataDir, node.nativeAddress()));
     }
 
     private static Optional<Target> find(List<Target> targets, UUID dataDir) {
