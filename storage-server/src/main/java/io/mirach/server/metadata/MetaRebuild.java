@@ -100,7 +100,7 @@ public record MetaRebuild(
     }
 
     private ClusterImage placed(ClusterImage own, long floor) {
-        ClusterImage newest = topology.version() > own.version() ? topology : own;
+        ClusterImage newest = isBehindTopology(own) ? topology : own;
         GroupTable groups = newest.placementGroups();
         for (PlacementGroup group : newest.placementGroups().values()) {
             ReplicaSet set = group.replicaSet();
@@ -121,6 +121,16 @@ public record MetaRebuild(
                 own.gateways(),
                 own.projects(),
                 newest.layout());
+    }
+
+    /**
+     * Orders that a later leader overwrote raise the version too. Groups are never removed, so a
+     * topology with more of them is that leader's.
+     */
+    private boolean isBehindTopology(ClusterImage own) {
+        return topology.version() > own.version()
+                || (topology.metaGroupId().equals(own.metaGroupId())
+                        && topology.placementGroups().size() > own.placementGroups().size());
     }
 
     /** The lost ones stay in the map, so that they are replaced as those of any group. */

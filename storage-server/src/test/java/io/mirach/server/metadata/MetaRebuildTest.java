@@ -28,11 +28,15 @@ class MetaRebuildTest {
                     4 << 20, 1 << 30, 0, new LayerId(2), Map.of(1L, 0L, 2L, 1L), Optional.empty());
 
     private static MetaState rebuilt(MetaState survivor, Optional<Trust> newest) {
+        return rebuilt(survivor, survivor, newest);
+    }
+
+    private static MetaState rebuilt(MetaState survivor, MetaState heard, Optional<Trust> newest) {
         ClusterImage map = survivor.image().orElseThrow();
         return new MetaRebuild(
                         MetaGeneration.next(map.metaGroupId(), map.version(), 0),
                         map.metaReplicas().replicas().get(0),
-                        map.topology(),
+                        heard.image().orElseThrow().topology(),
                         newest,
                         AuditEvent.of(Caller.local("root", "node-1"), "", "", "", 0))
                 .applyTo(survivor, Assertions::fail);
@@ -75,6 +79,19 @@ class MetaRebuildTest {
                                 .orElseThrow()
                                 .poolOf(map.placementGroups().get(new PlacementGroupId(4))))
                 .isEqualTo(fast);
+    }
+
+    @Test
+    void theGroupsOfALaterLeaderStayHoweverMuchItHasOverwritten() {
+        MetaState survivor =
+                MetaFixtures.after(
+                        MetaFixtures.form(), MetaFixtures.create("a"), MetaFixtures.create("b"));
+        Pool pool = Pool.first(Pool.DEFAULT_CLASS, Optional.of(1));
+        MetaState later = MetaFixtures.after(MetaFixtures.form(), MetaFixtures.addGroup(pool, 3));
+
+        ClusterImage map = rebuilt(survivor, later, Optional.empty()).image().orElseThrow();
+
+        assertThat(map.placementGroups()).containsKey(new PlacementGroupId(4));
     }
 
     @Test
