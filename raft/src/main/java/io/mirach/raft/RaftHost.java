@@ -129,10 +129,12 @@ public interface RaftHost extends AutoCloseable {
 
     /**
      * How long an fsync of the logs here takes: the mean over about the last two seconds, or how
-     * long one under way has taken, if that is longer; zero if there was none. An entry that is
-     * being applied for longer counts as well: then the disk of the state is what is slow.
+     * long one under way has taken, if that is longer; zero if there was none.
      */
     Duration syncTime();
+
+    /** For how long an entry has been applied, the longest of all groups; zero if none is. */
+    Duration applyTime();
 
     /**
      * Has a replica here lead only if no other can: when it misses a leader, it gives the others

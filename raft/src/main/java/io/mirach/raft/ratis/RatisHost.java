@@ -320,7 +320,12 @@ public final class RatisHost implements RaftHost {
 
     @Override
     public Duration syncTime() {
-        Duration longest = SyncTimes.of(serverId()).recent();
+        return SyncTimes.of(serverId()).recent();
+    }
+
+    @Override
+    public Duration applyTime() {
+        Duration longest = Duration.ZERO;
         for (RatisGroup<?> group : groups.all()) {
             Duration applying = group.stateMachine().applying();
             longest = applying.compareTo(longest) > 0 ? applying : longest;

@@ -141,16 +141,16 @@ class ReplicatedLogIT {
     /** So that the cluster notices a disk that is slow only with the state. */
     @Test
     void hostTellsHowLongAnEntryHasBeenApplied() {
-        Duration longerThanAnyFsync = Duration.ofSeconds(2);
+        Duration held = Duration.ofSeconds(2);
         CountDownLatch applying = new CountDownLatch(1);
         leader.machine(group).duringApply(() -> awaitQuietly(applying));
         CompletableFuture<Receipt> reply = log.propose(command("slow"));
         await().atMost(TestCluster.PATIENCE)
-                .until(() -> leader.host.syncTime().compareTo(longerThanAnyFsync) > 0);
+                .until(() -> leader.host.applyTime().compareTo(held) > 0);
         applying.countDown();
         get(reply);
         await().atMost(TestCluster.PATIENCE)
-                .until(() -> leader.host.syncTime().compareTo(longerThanAnyFsync) < 0);
+                .until(() -> leader.host.applyTime().compareTo(held) < 0);
     }
 
     @Test

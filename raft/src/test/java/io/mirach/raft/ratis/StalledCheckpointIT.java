@@ -78,7 +78,7 @@ class StalledCheckpointIT {
                 .untilAsserted(
                         () -> {
                             assertThat(follower.machine(written).commands()).hasSize(4);
-                            assertThat(follower.host.syncTime())
+                            assertThat(follower.host.applyTime())
                                     .isGreaterThan(Duration.ofSeconds(1));
                         });
 

@@ -210,7 +210,7 @@ final class BackfillJob {
     /** A page is stored. Waits as the pace asks. */
     void taken(long bytes, long left) {
         leftBytes = left;
-        long syncMs = Math.max(need.syncMs(), dir.host().syncTime().toMillis());
+        long syncMs = Math.max(need.syncMs(), dir.diskTime().toMillis());
         long now = System.nanoTime();
         long until = now + pace.taken(bytes, need.urgent(), syncMs, now);
         for (; left > 0 && until - now > 0; now = System.nanoTime()) {

@@ -95,7 +95,7 @@ final class BackfillSource {
                                 .copyControl(ask.raftGroupId())
                                 .ifPresent(raft -> raft.slowWrites(ask.writeBytesPerSecond()));
                     }
-                    long syncMs = dir.host().syncTime().toMillis();
+                    long syncMs = dir.diskTime().toMillis();
                     return JsonBody.encode(Need.of(status, ask.replica(), syncMs), allocator);
                 });
     }

@@ -22,6 +22,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -50,6 +51,9 @@ public final class Backfills implements AutoCloseable {
         UUID dataDir();
 
         RaftHost host();
+
+        /** How long writes to its disk take of late; zero if there was none. Never blocks. */
+        Duration diskTime();
 
         ChunkStores stores();
 

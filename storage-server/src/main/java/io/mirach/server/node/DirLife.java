@@ -130,7 +130,7 @@ final class DirLife {
                                         OptionalLong.of(last.logBytes()),
                                         last.availableBytes(),
                                         dir.room(),
-                                        dir.host().syncTime().toMillis(),
+                                        dir.diskTime().toMillis(),
                                         OptionalLong.of(last.reservedBytes())));
     }
 

@@ -30,6 +30,7 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -80,6 +81,7 @@ final class HostedDir implements Backfills.Dir, AutoCloseable {
     private final CommandTimes times;
     private final Map<UUID, ReplicatedStateMachine<?>> machines = new ConcurrentHashMap<>();
     private final RaftHost host;
+    private final DiskTime diskTime;
     private final Optional<String> outvotedAtStart;
     private volatile CompletableFuture<Void> jobsCancelled =
             CompletableFuture.completedFuture(null);
@@ -100,6 +102,7 @@ final class HostedDir implements Backfills.Dir, AutoCloseable {
                         dir.identity().orElse(identity).level() >= ClusterLevel.CHECKS_AT_APPLY
                                 ? ChangeJournal.MAX_BYTES
                                 : 0);
+        this.diskTime = new DiskTime(System::nanoTime);
         try {
             this.host =
                     RatisHost.start(
@@ -268,6 +271,11 @@ final class HostedDir implements Backfills.Dir, AutoCloseable {
     @Override
     public RaftHost host() {
         return host;
+    }
+
+    @Override
+    public Duration diskTime() {
+        return diskTime.of(host.syncTime(), host.applyTime());
     }
 
     /** How much room there is on the disk; never blocks. */

@@ -80,11 +80,15 @@ class BackfillsTest {
                     (method, arguments) ->
                             switch (method) {
                                 case "groups" -> Set.of();
-                                case "syncTime" -> Duration.ZERO;
                                 case "copyControl" -> Optional.of(this);
                                 case "log" -> Optional.of(log((UUID) arguments[0]));
                                 default -> throw new UnsupportedOperationException(method);
                             });
+        }
+
+        @Override
+        public Duration diskTime() {
+            return Duration.ZERO;
         }
 
         private ReplicatedLog<?> log(UUID group) {
