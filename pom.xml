@@ -96,12 +96,16 @@
       junit.jupiter.execution.timeout.default=15m
       junit.jupiter.execution.timeout.threaddump.enabled=true
     </mirach.test.parameters>
+    <!-- A full collection stops all nodes of a cluster in one JVM, on busy cores for as long as an election timeout.
+         So neither the heap nor the classes' memory has to grow. -->
     <mirach.it.jvm.args>
       -Djava.util.concurrent.ForkJoinPool.common.parallelism=2
       -Dio.netty.leakDetection.level=advanced
       -XX:TieredStopAtLevel=1
       -XX:+UseSerialGC
       -XX:MaxDirectMemorySize=512m
+      -XX:MetaspaceSize=256m
+      -Xms768m
       -Xmx768m
     </mirach.it.jvm.args>
   </properties>
@@ -601,6 +605,8 @@
       <id>slow</id>
       <properties>
         <mirach.it.tags>slow</mirach.it.tags>
+        <!-- These compute more than they wait. -->
+        <mirach.it.forks>3</mirach.it.forks>
         <mirach.generator.skip>false</mirach.generator.skip>
         <skipUnitTests>true</skipUnitTests>
       </properties>
