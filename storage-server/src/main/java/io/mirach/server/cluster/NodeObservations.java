@@ -47,16 +47,12 @@ public final class NodeObservations {
 
     private record Moved(StorageNode before, long atNanos) {}
 
-    private record Led(UUID leader, long sinceNanos) {}
-
     private final LongSupplier nanoTime;
     private final IntSupplier nodeCount;
     // Guarded by this.
     private final Map<String, Heard> nodes = new HashMap<>();
     private final Map<String, HeardGateway> gateways = new HashMap<>();
-    private final Map<UUID, Led> leaders = new HashMap<>();
-    private final Map<UUID, Long> lastLedNanos = new HashMap<>();
-    private final Set<UUID> neverLed = new HashSet<>();
+    private final HeardLeaders leaders = new HeardLeaders();
     private final Map<ClusterSight.Held, String> suspects = new HashMap<>();
     private final Map<ClusterSight.Held, Long> madeAnew = new HashMap<>();
     private final Map<UUID, Long> configurations = new HashMap<>();
@@ -90,8 +86,6 @@ public final class NodeObservations {
         gateways.clear();
         gatewayRuns.clear();
         leaders.clear();
-        lastLedNanos.clear();
-        neverLed.clear();
         suspects.clear();
         madeAnew.clear();
         configurations.clear();
@@ -139,14 +133,9 @@ public final class NodeObservations {
         for (NodeHeartbeat.ReplicaReport report : heartbeat.replicas()) {
             ReplicaStatus status = report.status();
             still.heard(report, wasUp, now);
+            leaders.heard(report, now);
             if (status.role() == ReplicaStatus.Role.LEADER) {
                 suspectDistrusted(status);
-                lastLedNanos.put(status.groupId(), now);
-                neverLed.remove(status.groupId());
-                Led led = leaders.get(status.groupId());
-                if (led == null || !led.leader().equals(report.dataDir())) {
-                    leaders.put(status.groupId(), new Led(report.dataDir(), now));
-                }
             }
         }
     }
@@ -274,25 +263,28 @@ public final class NodeObservations {
 
     /** For how long nobody has said to lead a group: not longer than this node has listened. */
     public synchronized long unledMs(UUID raftGroupId) {
-        Long last = lastLedNanos.get(raftGroupId);
-        return last == null ? gatheringMs() : ageMs(last);
+        return leaders.lastLedNanos(raftGroupId).map(this::ageMs).orElseGet(this::gatheringMs);
+    }
+
+    /** Whether a group's leader has just given way, and its successor may not have been heard. */
+    public synchronized boolean changesLeader(UUID raftGroupId) {
+        return leaders.hasGivenWay(raftGroupId)
+                && unledMs(raftGroupId) <= HeartbeatTimes.downMs(nodeCount.getAsInt());
     }
 
     /** A new group has had no time to elect a leader. */
     public synchronized void created(UUID raftGroupId) {
-        lastLedNanos.put(raftGroupId, nanoTime.getAsLong());
-        neverLed.add(raftGroupId);
+        leaders.created(raftGroupId, nanoTime.getAsLong());
     }
 
     /** Whether a group was created a moment ago, and its first leader has not been heard yet. */
     public synchronized boolean awaitsFirstLeader(UUID raftGroupId) {
-        return neverLed.contains(raftGroupId) && unledMs(raftGroupId) <= SlotAssignment.UNLED_MS;
+        return leaders.wasNeverLed(raftGroupId) && unledMs(raftGroupId) <= SlotAssignment.UNLED_MS;
     }
 
     /** Somebody tries to move a group's leader: it rests anew. */
     public synchronized void moved(UUID raftGroupId) {
-        leaders.computeIfPresent(
-                raftGroupId, (id, led) -> new Led(led.leader(), nanoTime.getAsLong()));
+        leaders.moved(raftGroupId, nanoTime.getAsLong());
     }
 
     /** Milliseconds since a node was heard; empty if it never was. */
@@ -485,8 +477,7 @@ public final class NodeObservations {
     }
 
     synchronized long stableMs(UUID raftGroupId, UUID leader) {
-        Led led = leaders.get(raftGroupId);
-        return led == null || !led.leader().equals(leader) ? 0 : ageMs(led.sinceNanos());
+        return leaders.sinceNanos(raftGroupId, leader).map(this::ageMs).orElse(0L);
     }
 
     private long ageMs(long sinceNanos) {

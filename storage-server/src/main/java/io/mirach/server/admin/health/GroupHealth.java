@@ -75,7 +75,9 @@ final class GroupHealth {
     }
 
     void judge(List<PgView> all, List<NodeSummary> nodes) {
-        judgeServing(all, PgView.Condition.UNSERVED);
+        judgeServing(
+                all.stream().filter(pg -> !seen.changesLeader(pg.raftGroupId())).toList(),
+                PgView.Condition.UNSERVED);
         judgeServing(all, PgView.Condition.CREATING);
         all.forEach(this::judgeRecovery);
         all.forEach(this::judgeScrub);

@@ -41,6 +41,8 @@ class HealthReportTest {
             List.of(MetaFixtures.META_GROUP, new UUID(3, 1), new UUID(3, 2), new UUID(3, 3));
 
     private long silence2Ms = 10;
+    private long term = 1;
+    private boolean firstLeads = true;
     private long nowNanos = 1;
     private final NodeObservations seen = new NodeObservations(() -> nowNanos, () -> 3);
     private MetaState state = activeGroups();
@@ -85,7 +87,7 @@ class HealthReportTest {
         List<NodeHeartbeat.ReplicaReport> reports = new ArrayList<>();
         for (UUID group : GROUPS) {
             reports.add(
-                    number == 1
+                    number == 1 && firstLeads
                             ? report(
                                     group,
                                     1,
@@ -108,7 +110,7 @@ class HealthReportTest {
                         followers.isEmpty()
                                 ? ReplicaStatus.Role.FOLLOWER
                                 : ReplicaStatus.Role.LEADER,
-                        1,
+                        term,
                         Optional.of(MetaFixtures.dir(1)),
                         position,
                         position,
@@ -453,6 +455,28 @@ class HealthReportTest {
                 .containsExactly(
                         "pg2 on node-3, data dir " + MetaFixtures.dir(3) + ": entry 5 is damaged");
         assertThat(status.pgs().degraded()).isEqualTo(1);
+    }
+
+    private List<String> afterSeconds(int seconds) {
+        nowNanos += TimeUnit.SECONDS.toNanos(seconds);
+        List.of(1, 2, 3).forEach(number -> heard(number, 0, false));
+        return texts(status());
+    }
+
+    @Test
+    void aHandOverIsNoErrorUnlessNoSuccessorIsHeard() {
+        assertThat(afterSeconds(0)).isEmpty();
+        firstLeads = false;
+        term++;
+        assertThat(afterSeconds(1)).isEmpty();
+        assertThat(afterSeconds(5)).singleElement().asString().startsWith("PG_NO_LEADER");
+    }
+
+    @Test
+    void aLeaderThatGivesUpInItsOwnTermIsAnErrorAtOnce() {
+        assertThat(afterSeconds(0)).isEmpty();
+        firstLeads = false;
+        assertThat(afterSeconds(1)).singleElement().asString().startsWith("PG_NO_LEADER");
     }
 
     @Test
