@@ -1,5 +1,7 @@
 package io.mirach.ops.chaos.fault;
 
+import io.mirach.admin.VerificationView;
+import io.mirach.ops.chaos.cluster.Cluster;
 import io.mirach.ops.chaos.cluster.LogSegment;
 import io.mirach.ops.chaos.history.PromiseBrokenException;
 import java.util.List;
@@ -58,6 +60,21 @@ final class FlipLog implements Fault {
         if (!segments.isEmpty() && victim.timesLost() == lostBefore && victim.isStillAMember()) {
             throw new PromiseBrokenException("it went unnoticed: " + what);
         }
+        scene.cluster()
+                .await(victim + " to be repaired", () -> !isAloneDamaged(victim, scene.cluster()));
         return what;
+    }
+
+    /**
+     * Blocks stay in the segments of the log, so the bit may be of one that the replica keeps. The
+     * comparison that finds it begins the repair. Any other finding is left to the run's own.
+     */
+    private static boolean isAloneDamaged(StoppedNode victim, Cluster cluster)
+            throws InterruptedException {
+        VerificationView view = cluster.compareReplicas(victim.groupNumber());
+        return view.verdict() == VerificationView.Verdict.DAMAGED
+                && view.replicas().stream()
+                        .filter(replica -> replica.state() != VerificationView.State.DONE)
+                        .allMatch(replica -> replica.node().equals(victim.node().name()));
     }
 }
