@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * network namespace of their own, whose address is no loopback one: so they count as other hosts.
  */
 @Tag("slow")
+@Tag("long")
 class ClosedClusterIT {
     private static final String NAMESPACE = "mirach-closed-" + ProcessHandle.current().pid();
     private static final String HOST = "10.77.0.1";

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * there, and once there is room again writes go on by themselves.
  */
 @Tag("slow")
+@Tag("long")
 class FullDiskIT {
     private static final int DISK_MIB = 512;
     private static final Duration SOON = Duration.ofMinutes(2);

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A node that finds a flipped bit in one of its logs gets the replica anew from the others. */
 @Tag("slow")
+@Tag("long")
 class LostReplicaIT {
     private static final Duration SOON = Duration.ofMinutes(2);
     private static final int VOLUME_BYTES = 16 << 20;

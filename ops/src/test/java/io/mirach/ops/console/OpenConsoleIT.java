@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The console of an open cluster, in Chromium. */
 @Tag("slow")
+@Tag("long")
 class OpenConsoleIT extends ConsoleCases {
     @BeforeAll
     void start(@TempDir Path folder) throws IOException {

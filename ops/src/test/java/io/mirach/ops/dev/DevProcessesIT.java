@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @EnabledOnOs(OS.LINUX)
 @Tag("slow")
+@Tag("long")
 class DevProcessesIT {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 

@@ -39,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
  * killed. Every snapshot, read over NBD, is a prefix of the journal.
  */
 @Tag("slow")
+@Tag("long")
 class SnapshotJournalIT {
     private static final String VOLUME = "journal";
     private static final int SNAPSHOTS = 53;
