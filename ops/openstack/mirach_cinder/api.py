@@ -123,6 +123,17 @@ class Api:
         reasons = "; ".join(failure.text for failure in failures)
         raise MirachError(f"no node answered in time, see 'mirach status': {reasons}", "UNKNOWN_OUTCOME")
 
+    def call_at_revision(self, volume: str, method: str, path: str, body: Optional[Json] = None) -> Json:
+        """Make a change that has no effect if Cinder dies or gives up, and it comes after the volume's next use."""
+        for _ in self.rounds():
+            revision = self.call("GET", route("volumes", volume)).get("revision")
+            if not revision:
+                raise MirachError("the cluster is not at level 4")
+            query = urllib.parse.urlencode({"revision": revision})
+            with tolerating("STALE_REVISION"):
+                return self.call(method, path + ("&" if "?" in path else "?") + query, body)
+        raise MirachError(f"others keep changing who uses {volume}; see 'mirach attachment ls'")
+
     def _attempt(
         self, endpoint: tuple[str, int], method: str, path: str, payload: Optional[str], headers: dict[str, str]
     ) -> Json:

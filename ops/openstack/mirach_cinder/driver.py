@@ -183,7 +183,7 @@ class MirachDriver(driver.VolumeDriver):  # type: ignore[misc]
     def revert_to_snapshot(self, context: RequestContext, volume: objects.Volume, snapshot: objects.Snapshot) -> None:
         """Keep the size; what is beyond the snapshot's end reads as zeroes."""
         self._hosts.end_unattached(volume)
-        self._api.call("POST", _snapshot_path(snapshot) + "/rollback", {})
+        self._api.call_at_revision(volume.name, "POST", _snapshot_path(snapshot) + "/rollback", {})
 
     def snapshot_revert_use_temp_snapshot(self) -> bool:
         # A rollback is one step.

@@ -80,7 +80,8 @@ class HostOrders:
                 if not connector.get("ip"):
                     raise exception.InvalidConnectorException(missing="ip")
                 body["addresses"] = [connector["ip"]]
-            return self._api.call("POST", route("volumes", volume.name, "hosts") + "?wait=30s", body)
+            path = route("volumes", volume.name, "hosts") + "?wait=30s"
+            return self._api.call_at_revision(volume.name, "POST", path, body)
 
         for standing in self._orders(volume) if in_use else []:
             if standing["host"] == connector["nqn"]:
@@ -142,9 +143,8 @@ class HostOrders:
 
     def _withdraw(self, volume: objects.Volume, nqn: str) -> None:
         with tolerating("NO_SUCH_VOLUME"):
-            # Named, so that a request which was given up spares the host's next order. Without one it awaits the fence.
-            meant = next((order["subsystem"] for order in self._orders(volume) if order["host"] == nqn), "")
-            self._api.call("DELETE", route("volumes", volume.name, "hosts", nqn) + f"?subsystem={meant}")
+            # Also without an order: that may be on its way, or its fence may not stand yet.
+            self._api.call_at_revision(volume.name, "DELETE", route("volumes", volume.name, "hosts", nqn))
         self._doubtful.pop((volume.id, nqn), None)
 
     def _orders(self, volume: objects.Volume) -> list[Json]:

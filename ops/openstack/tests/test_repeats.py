@@ -110,10 +110,10 @@ def test_a_late_creation_brings_nothing_back(cloud, driver, shown, monkeypatch, 
 
 
 def given_up(call, *arguments):
-    """Kill Cinder while the call's DELETE waits in a node, and repeat the call. Return the request that waits."""
+    """Kill Cinder while the call's change waits in a node. Return the request that waits."""
 
     def attempt(*request):
-        if request[2] == "DELETE":
+        if request[2] != "GET":
             raise Killed(*request)
         return send(*request)
 
@@ -121,29 +121,66 @@ def given_up(call, *arguments):
         patch.setattr(api.Api, "_attempt", attempt)
         with pytest.raises(Killed) as killed:
             call(*arguments)
-    call(*arguments)
     return killed.value.args
 
 
 def test_a_deletion_that_was_given_up_spares_a_successor(cloud, driver, shown):
     volume = cloud.volume()
     waiting = given_up(driver.delete_volume, volume)
+    driver.delete_volume(volume)
     driver.create_volume(volume)
     with pytest.raises(api.MirachError, match="PRECONDITION_FAILED"):
         send(*waiting)
     assert shown(volume)
 
 
+@pytest.mark.parametrize("repeated", [True, False])
 @pytest.mark.parametrize("had_order", [True, False])
-def test_a_withdrawal_that_was_given_up_spares_the_next_order(cloud, driver, had_order):
+def test_a_withdrawal_that_was_given_up_spares_the_next_use(cloud, driver, had_order, repeated):
     volume = cloud.volume()
     if had_order:
         driver.initialize_connection(volume, ONE)
     waiting = given_up(driver.terminate_connection, volume, ONE)
+    if repeated:
+        driver.terminate_connection(volume, ONE)
     with cloud.disk(volume) as disk:
-        with pytest.raises(api.MirachError, match="CONFLICT"):
+        with pytest.raises(api.MirachError, match="STALE_REVISION"):
             send(*waiting)
         disk.write(0, "still served")
+
+
+def test_an_order_that_was_given_up_gives_no_right_after_its_withdrawal(cloud, driver, ordered):
+    volume = cloud.volume()
+    waiting = given_up(driver.initialize_connection, volume, ONE)
+    driver.terminate_connection(volume, ONE)
+    with pytest.raises(api.MirachError, match="STALE_REVISION"):
+        send(*waiting)
+    assert not ordered(volume)
+
+
+def test_a_revert_that_was_given_up_loses_no_write(cloud, driver):
+    volume = cloud.volume("old")
+    waiting = given_up(driver.revert_to_snapshot, cloud.context, volume, cloud.snapshot(volume))
+    cloud.write(volume, "newer")
+    with pytest.raises(api.MirachError, match="STALE_REVISION"):
+        send(*waiting)
+    assert cloud.read(volume) == "newer"
+
+
+def test_a_change_is_made_again_if_a_late_one_comes_first(cloud, driver, ordered, monkeypatch):
+    volume = cloud.volume()
+    waiting = given_up(driver.initialize_connection, volume, ONE)
+
+    def attempt(*request):
+        if request[2] == "DELETE":
+            monkeypatch.undo()
+            send(*waiting)
+            assert ordered(volume)
+        return send(*request)
+
+    monkeypatch.setattr(api.Api, "_attempt", attempt)
+    driver.terminate_connection(volume, ONE)
+    assert not ordered(volume)
 
 
 def test_a_half_made_clone_that_is_given_up_is_made_again(cloud, driver, cluster, monkeypatch):

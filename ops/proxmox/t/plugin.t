@@ -138,6 +138,15 @@ subtest 'a late request spares the next disk of its name' => sub {
     $plugin->free_image($store, $scfg, $name);
 };
 
+subtest 'a late rollback spares what happened since' => sub {
+    my $name = $plugin->alloc_image($store, $scfg, 109, 'raw', undef, 1024);
+    $plugin->volume_snapshot($scfg, $store, $name, $_) for qw(one two);
+    my $late = given_up(sub { $plugin->volume_snapshot_rollback($scfg, $store, $name, 'one') });
+    $plugin->volume_snapshot_rollback($scfg, $store, $name, 'two');
+    is $late->(), 412;
+    $plugin->free_image($store, $scfg, $name);
+};
+
 subtest 'a disk in use' => sub {
     plan skip_all => 'MIRACH_MAP is not set' if !$ENV{MIRACH_MAP};
     my $name = $plugin->alloc_image($store, $scfg, 103, 'raw', undef, 8192);
@@ -153,7 +162,7 @@ subtest 'a disk in use' => sub {
     my @others = grep { !/:uuid:/ } map { $_->{host} } api(GET => "volumes/$store.$name")->{hosts}->@*;
     is_deeply \@others, ['nqn.rebooted'], 'is taken only from hosts whose gateway is down';
     order('nqn.dead', 'DOWN');
-    is $late->(), 409, 'a late withdrawal spares the next order';
+    is $late->(), 412, 'a late withdrawal spares the next order';
     contents($name, 'first');
     $plugin->volume_snapshot($scfg, $store, $name, 'one');
     contents($name, 'later');

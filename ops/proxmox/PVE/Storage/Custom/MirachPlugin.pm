@@ -9,7 +9,7 @@ use Digest::SHA qw(sha256_hex);
 use File::Path qw(make_path);
 use HTTP::Tiny;
 use JSON::PP qw(decode_json encode_json);
-use List::Util qw(all min);
+use List::Util qw(all first min);
 use Time::HiRes qw(sleep time);
 
 use parent qw(PVE::Storage::Plugin);
@@ -149,6 +149,12 @@ my sub change ($scfg, $method, $path, $rest, $body = undef, %how) {
     return call($scfg, $method, "$path$rest", $body, %how, id => $found->{id});
 }
 
+# The query of a change that must have no effect if others have used this volume since, however late it comes.
+my sub as_of ($volume) {
+    my ($revision) = ($volume->{revision} // '') =~ /\A([\w.-]+)\z/ or die "the Mirach cluster is not at level 4\n";
+    return "?revision=$revision";
+}
+
 my sub mirach ($scfg, @words) {
     my ($ca, $token_file) = $scfg->@{qw(mirach-ca-file mirach-token-file)};
     local @ENV{qw(MIRACH_TOKEN MIRACH_CA)} = $token_file ? (first_line($token_file), $ca) : ('', '');
@@ -161,13 +167,14 @@ my sub mirach ($scfg, @words) {
 # Proxmox has fenced a node before it starts its guests elsewhere, but a disk that still has an order cannot be deleted.
 # With `idle` also hosts that are known not to be connected: a node's orders outlive its reboot.
 my sub fence_dead_hosts ($scfg, $path, %also) {
-    my $volume = call($scfg, GET => $path, undef, unless => ['NO_SUCH_VOLUME']) or return;
-    return if !$volume->{hosts}->@*;
-    my %down = map { $_->{name} => $_->{state} eq 'DOWN' } call($scfg, GET => 'gateways')->@*;
-    for my $order (grep { $_->{host} ne own_host() } $volume->{hosts}->@*) {
-        next if !all { $down{ $_->{gateway} } || $also{idle} && $_->{state} && !$_->{connected} } $order->{paths}->@*;
-        my ($host, $subsystem) = map { /\A([\w.:@~-]+)\z/ } $order->@{qw(host subsystem)};
-        call($scfg, DELETE => "$path/hosts/$host?subsystem=$subsystem");
+    while (my $volume = call($scfg, GET => $path, undef, unless => ['NO_SUCH_VOLUME'])) {
+        my @others = grep { $_->{host} ne own_host() } $volume->{hosts}->@* or last;
+        my %down = map { $_->{name} => $_->{state} eq 'DOWN' } call($scfg, GET => 'gateways')->@*;
+        my $dead = first {
+            all { $down{ $_->{gateway} } || $also{idle} && $_->{state} && !$_->{connected} } $_->{paths}->@*;
+        } @others or last;
+        my ($host) = $dead->{host} =~ /\A([\w.:@~-]+)\z/;
+        call($scfg, DELETE => "$path/hosts/$host" . as_of($volume), undef, unless => ['STALE_REVISION']);
     }
     return;
 }
@@ -310,7 +317,9 @@ sub volume_snapshot ($class, $scfg, $storeid, $volname, $snap) {
 }
 
 sub volume_snapshot_rollback ($class, $scfg, $storeid, $volname, $snap) {
-    change($scfg, POST => unused($class, $storeid, $scfg, $volname) . '/snapshots/' . snapshot_name($snap), '/rollback', {});
+    my $path = unused($class, $storeid, $scfg, $volname);
+    my $snapshot = "$path/snapshots/" . snapshot_name($snap);
+    1 until change($scfg, POST => $snapshot, '/rollback' . as_of(call($scfg, GET => $path)), {}, unless => ['STALE_REVISION']);
     return;
 }
 

@@ -98,7 +98,7 @@ public final class FirstReads {
             }
             writes.drain();
         }
-        new HostClient(admin).withdraw(order);
+        new HostClient(admin).withdraw(IMAGE, HOST);
     }
 
     private static <T> CompletableFuture<T> onLoop(

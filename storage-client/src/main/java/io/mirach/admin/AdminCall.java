@@ -1,5 +1,7 @@
 package io.mirach.admin;
 
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -39,6 +41,13 @@ public record AdminCall(String method, String path, Optional<Object> body, boole
 
     public static AdminCall delete(String path) {
         return new AdminCall("DELETE", path, Optional.empty(), false);
+    }
+
+    /** The same, unless its volume has another {@link VolumeView#revision} by then. */
+    AdminCall at(String revision) {
+        String query = "revision=" + URLEncoder.encode(revision, StandardCharsets.UTF_8);
+        return new AdminCall(
+                method, path + (path.contains("?") ? "&" : "?") + query, body, isRepeatable);
     }
 
     /** Whether it changes nothing. */

@@ -76,7 +76,7 @@ public record ErrorView(String code, String detail, String remedy) {
                     READ_ONLY,
                     NOT_ENOUGH_NODES ->
                     409;
-            case PRECONDITION_FAILED -> 412;
+            case PRECONDITION_FAILED, STALE_REVISION -> 412;
             case FRAME_TOO_LARGE -> 413;
             case BACK_PRESSURED -> 429;
             case NOT_LEADER,

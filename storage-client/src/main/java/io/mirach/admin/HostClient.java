@@ -1,8 +1,6 @@
 package io.mirach.admin;
 
 import io.mirach.model.HostOrder;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 
@@ -23,47 +21,17 @@ public final class HostClient {
      */
     public HostOrderView order(String volume, HostOrderRequest request, Duration patience) {
         String path = Routes.path(Routes.VOLUME_HOSTS, volume);
-        return calls.one(
+        return calls.atRevision(
+                volume,
                 AdminCall.post(path + "?wait=" + patience.toSeconds() + "s", request),
-                HostOrderView.class);
+                call -> calls.one(call, HostOrderView.class));
     }
 
     /** Returns once the host is fenced in every placement group, whatever order it has, or none. */
     public void withdraw(String volume, String host) {
-        calls.call(AdminCall.delete(path(volume, host)));
-    }
-
-    /**
-     * The same for this order alone, however late the request comes. Fails with CONFLICT if its
-     * host has another.
-     */
-    public void withdraw(HostOrderView order) {
-        withdraw(order.volume(), order.host(), order.subsystem());
-    }
-
-    /**
-     * The same for the host's order in that view. If it has none there, this only awaits its fence.
-     */
-    public void withdraw(VolumeView seen, String host) {
-        withdraw(
-                seen.name(),
-                host,
-                seen.hosts().stream()
-                        .filter(order -> order.host().equals(host))
-                        .map(HostOrderView::subsystem)
-                        .findFirst()
-                        .orElse(""));
-    }
-
-    private void withdraw(String volume, String host, String subsystem) {
-        calls.call(
-                AdminCall.delete(
-                        path(volume, host)
-                                + "?subsystem="
-                                + URLEncoder.encode(subsystem, StandardCharsets.UTF_8)));
-    }
-
-    private static String path(String volume, String host) {
-        return Routes.path(Routes.VOLUME_HOST, volume).replace("{host}", HostOrder.checkHost(host));
+        String path =
+                Routes.path(Routes.VOLUME_HOST, volume)
+                        .replace("{host}", HostOrder.checkHost(host));
+        calls.atRevision(volume, AdminCall.delete(path), calls::call);
     }
 }

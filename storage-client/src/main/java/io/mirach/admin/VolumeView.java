@@ -30,6 +30,8 @@ import java.util.stream.Stream;
  * @param parent of a clone that depends on one
  * @param hosts the orders to offer it over NVMe/TCP, by host
  * @param pool where it lies
+ * @param revision changes with each host order, withdrawal and rollback, and when an attachment has
+ *     ended; empty below level 4
  */
 public record VolumeView(
         long id,
@@ -50,7 +52,8 @@ public record VolumeView(
         Optional<SnapshotSchedule> schedule,
         Optional<ParentView> parent,
         List<HostOrderView> hosts,
-        String pool) {
+        String pool,
+        Optional<String> revision) {
     public VolumeView {
         Objects.requireNonNull(name, "name");
         Objects.requireNonNull(allocatedBytes, "allocatedBytes");
@@ -65,9 +68,10 @@ public record VolumeView(
         parent = Objects.requireNonNullElse(parent, Optional.empty());
         hosts = hosts == null ? List.of() : List.copyOf(hosts);
         pool = Objects.requireNonNullElse(pool, Pool.DEFAULT);
+        revision = Objects.requireNonNullElse(revision, Optional.empty());
     }
 
-    /** In the default pool, without host orders. */
+    /** In the default pool, without host orders and revision. */
     public VolumeView(
             long id,
             String name,
@@ -105,7 +109,8 @@ public record VolumeView(
                 schedule,
                 parent,
                 List.of(),
-                Pool.DEFAULT);
+                Pool.DEFAULT,
+                Optional.empty());
     }
 
     /** That gateway's own attachment; of several, the newest. */

@@ -79,6 +79,7 @@ public enum ExitCode {
                     NO_SPACE,
                     CONFLICT,
                     PRECONDITION_FAILED,
+                    STALE_REVISION,
                     FORBIDDEN,
                     UNAUTHENTICATED,
                     WRONG_CLUSTER ->

@@ -1,5 +1,6 @@
 package io.mirach.model;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.Optional;
 
 /**
@@ -8,36 +9,49 @@ import java.util.Optional;
  *
  * @param trashed empty unless it is in the trash
  * @param schedule of its snapshots; empty if none are taken by themselves
+ * @param revisions how often its {@link Volume#revision} has changed; empty for never
  */
 public record Lifecycle(
         SizeOrder size,
         Optional<Trashed> trashed,
         VolumeLabels labels,
-        Optional<SnapshotSchedule> schedule) {
+        Optional<SnapshotSchedule> schedule,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Long> revisions) {
     /** As a new volume has it. */
     public static final Lifecycle NEW =
-            new Lifecycle(SizeOrder.NONE, Optional.empty(), VolumeLabels.NONE, Optional.empty());
+            new Lifecycle(
+                    SizeOrder.NONE,
+                    Optional.empty(),
+                    VolumeLabels.NONE,
+                    Optional.empty(),
+                    Optional.empty());
 
     public Lifecycle {
         size = size == null ? SizeOrder.NONE : size;
         trashed = trashed == null ? Optional.empty() : trashed;
         labels = labels == null ? VolumeLabels.NONE : labels;
         schedule = schedule == null ? Optional.empty() : schedule;
+        revisions = revisions == null ? Optional.empty() : revisions;
     }
 
     Lifecycle with(SizeOrder next) {
-        return new Lifecycle(next, trashed, labels, schedule);
+        return new Lifecycle(next, trashed, labels, schedule, revisions);
     }
 
     public Lifecycle with(Optional<Trashed> next) {
-        return new Lifecycle(size, next, labels, schedule);
+        return new Lifecycle(size, next, labels, schedule, revisions);
     }
 
     public Lifecycle with(VolumeLabels next) {
-        return new Lifecycle(size, trashed, next, schedule);
+        return new Lifecycle(size, trashed, next, schedule, revisions);
     }
 
     public Lifecycle scheduled(Optional<SnapshotSchedule> next) {
-        return new Lifecycle(size, trashed, labels, next);
+        return new Lifecycle(size, trashed, labels, next, revisions);
+    }
+
+    public Lifecycle revised() {
+        return new Lifecycle(
+                size, trashed, labels, schedule, Optional.of(revisions.orElse(0L) + 1));
     }
 }

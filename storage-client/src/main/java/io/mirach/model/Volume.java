@@ -114,6 +114,11 @@ public record Volume(
                 Lifecycle.NEW);
     }
 
+    /** Names this volume as of its last change of users or rollback. No other volume has it. */
+    public String revision() {
+        return id.value() + "." + lifecycle.revisions().orElse(0L);
+    }
+
     public Volume inState(State next) {
         return edited(draft -> draft.state = next);
     }

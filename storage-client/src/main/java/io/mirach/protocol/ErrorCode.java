@@ -89,6 +89,8 @@ public enum ErrorCode {
     FORBIDDEN(88, Handling.FAIL),
     /** It is not known who asks. */
     UNAUTHENTICATED(89, Handling.FAIL),
+    /** The volume no longer has the revision that the request names. */
+    STALE_REVISION(90, Handling.FAIL),
 
     /** There is no such backup, chain, backup store, restore, standby or erasure. */
     NO_SUCH_BACKUP(100, Handling.FAIL),

@@ -33,6 +33,7 @@ class WireNumbersTest {
                                 + " UNSUPPORTED_VERSION=81 MALFORMED=82 FRAME_TOO_LARGE=83"
                                 + " INTERNAL=84 CONFLICT=85 INVALID_CONFIG=86"
                                 + " PRECONDITION_FAILED=87 FORBIDDEN=88 UNAUTHENTICATED=89"
+                                + " STALE_REVISION=90"
                                 + " NO_SUCH_BACKUP=100 NO_SUCH_KEY=101 BACKUP_DAMAGED=102"
                                 + " STORE_FAILED=103 KEY_UNAVAILABLE=104 NO_BACKUP_WORKER=105"
                                 + " NO_SUCH_POOL=106");

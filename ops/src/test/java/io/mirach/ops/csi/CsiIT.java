@@ -365,20 +365,24 @@ class CsiIT {
     }
 
     @Test
-    void aLateRequestSparesTheNextOrderAndTheNextVolumeOfItsName() throws Exception {
+    void aLateRequestUndoesNoOrderNorWithdrawalAndSparesTheNextVolumeOfItsName() throws Exception {
         String volume = volume("late");
         csi.publish(volume, a, EXT4);
         try (LateRequests late = new LateRequests(cluster)) {
             late.csi.call(withdrawal(volume, a));
             late.csi.call(withdrawal(volume, a));
             csi.publish(volume, a, EXT4);
-            assertThat(late.deliverDeletions()).containsExactly(409, 409);
+            assertThat(late.deliverChanges()).containsExactly(412, 412);
             assertThat(hosts(volume)).hasSize(1);
 
+            late.csi.publish(volume, a, EXT4);
             csi.call(withdrawal(volume, a));
+            assertThat(late.deliverChanges()).containsExactly(412);
+            assertThat(hosts(volume)).isEmpty();
+
             late.csi.call(deletion(volume));
             assertThat(volume("late")).isEqualTo(volume);
-            assertThat(late.deliverDeletions()).containsExactly(412);
+            assertThat(late.deliverChanges()).containsExactly(412);
         }
     }
 

@@ -20,13 +20,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
  * A controller whose requests reach the cluster once more, as if a first attempt had waited in a
- * stalled node. Only for requests without a body.
+ * stalled node.
  */
 final class LateRequests implements AutoCloseable {
+    private static final Pattern LENGTH = Pattern.compile("(?im)^Content-Length: (\\d+)");
+
     final CsiCaller csi;
     private final Path node;
     private final ServerSocketChannel relay = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
@@ -50,11 +54,7 @@ final class LateRequests implements AutoCloseable {
     private void passOn() {
         while (relay.isOpen()) {
             try (SocketChannel caller = relay.accept()) {
-                String request =
-                        new BufferedReader(Channels.newReader(caller, ISO_8859_1))
-                                .lines()
-                                .takeWhile(line -> !line.isEmpty())
-                                .collect(Collectors.joining("\r\n", "", "\r\n\r\n"));
+                String request = read(caller);
                 sent.add(request);
                 caller.write(ISO_8859_1.encode(ask(request)));
             } catch (IOException e) {
@@ -65,6 +65,20 @@ final class LateRequests implements AutoCloseable {
         }
     }
 
+    private static String read(SocketChannel caller) throws IOException {
+        BufferedReader in = new BufferedReader(Channels.newReader(caller, ISO_8859_1));
+        StringBuilder request =
+                new StringBuilder(
+                        in.lines()
+                                .takeWhile(line -> !line.isEmpty())
+                                .collect(Collectors.joining("\r\n", "", "\r\n\r\n")));
+        Matcher length = LENGTH.matcher(request);
+        for (int left = length.find() ? Integer.parseInt(length.group(1)) : 0; left > 0; left--) {
+            request.append((char) in.read());
+        }
+        return request.toString();
+    }
+
     private String ask(String request) throws IOException {
         try (SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(node))) {
             channel.write(ISO_8859_1.encode(request));
@@ -73,10 +87,10 @@ final class LateRequests implements AutoCloseable {
     }
 
     /** Those since the last call; returns their statuses. */
-    List<Integer> deliverDeletions() throws IOException {
+    List<Integer> deliverChanges() throws IOException {
         List<Integer> statuses = new ArrayList<>();
         for (String request = sent.poll(); request != null; request = sent.poll()) {
-            if (request.startsWith("DELETE")) {
+            if (!request.startsWith("GET")) {
                 statuses.add(Integer.parseInt(ask(request).split(" ", 3)[1]));
             }
         }

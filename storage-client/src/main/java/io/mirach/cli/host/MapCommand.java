@@ -289,8 +289,8 @@ final class MapCommand extends DiskCommand {
             Optional<HostOrderView> made) {
         try {
             made.map(HostOrderView::subsystem).ifPresent(kernel::disconnect);
-            made.or(() -> orderOf(client.volume(name), host.nqn()))
-                    .ifPresent(new HostClient(client)::withdraw);
+            // Also if there is no order: it may be on its way.
+            new HostClient(client).withdraw(name, host.nqn());
         } catch (MirachException also) {
             return failure.withRemedy(
                     "the order may stand: repeat the command, or run 'mirach unmap " + name + "'");

@@ -98,7 +98,7 @@ final class UnmapCommand extends DiskCommand {
         kept.forget(namespace);
         subsystems.forEach(kernel::disconnect);
         if (order.isPresent()) {
-            new HostClient(client).withdraw(order.get());
+            new HostClient(client).withdraw(order.get().volume(), order.get().host());
             // A path that showed no disk, or that the unit was just adding.
             kernel.disconnect(order.get().subsystem());
         }

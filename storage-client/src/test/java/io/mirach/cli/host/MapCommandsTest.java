@@ -43,9 +43,8 @@ class MapCommandsTest extends CliOnFakeServer {
     private static final String KEPT = "/etc/mirach/disks/" + NAMESPACE + ".conf";
     private static final String HOST = "nqn.2026-01.test:host";
     private static final String VOLUME = "GET /v1/volumes/db";
-    private static final String ORDER = "POST /v1/volumes/db/hosts?wait=60s";
-    private static final String WITHDRAW =
-            "DELETE /v1/volumes/db/hosts/" + HOST + "?subsystem=nqn.a";
+    private static final String ORDER = "POST /v1/volumes/db/hosts?wait=60s&revision=5.2";
+    private static final String WITHDRAW = "DELETE /v1/volumes/db/hosts/" + HOST + "?revision=5.2";
     private static final GatewayView NEAR =
             gateway(
                     "near",
@@ -123,7 +122,8 @@ class MapCommandsTest extends CliOnFakeServer {
                 Optional.empty(),
                 Optional.empty(),
                 List.of(orders),
-                Pool.DEFAULT);
+                Pool.DEFAULT,
+                Optional.of("5.2"));
     }
 
     /** Forgets the answers and calls so far. */
@@ -278,12 +278,20 @@ class MapCommandsTest extends CliOnFakeServer {
         assertThat(machine.all("subsysnqn")).isEmpty();
         assertThat(machine.file(KEPT)).doesNotExist();
 
-        cluster(NEAR)
-                .on(VOLUME, volume())
-                .on(VOLUME, volume(order("nqn.a", false)))
-                .refuse(ORDER, "TIMEOUT", "no gateway", "it stands");
+        // The order is not there yet, and may still come.
+        cluster(NEAR).on(VOLUME, volume()).refuse(ORDER, "TIMEOUT", "no gateway", "it stands");
         assertFails(run("map", "db"), 3, "nothing is mapped");
         assertThat(server.calls()).endsWith(WITHDRAW);
+    }
+
+    @Test
+    void anOrderIsGivenAgainIfAnotherChangeCameFirst() throws IOException {
+        cluster(NEAR)
+                .on(VOLUME, volume())
+                .refuse(ORDER, "STALE_REVISION", "another revision", "")
+                .on(ORDER, order("nqn.a", false));
+        assertThat(run("map", "db").exitCode()).isZero();
+        assertThat(server.calls()).containsSequence(VOLUME, ORDER, VOLUME, ORDER);
     }
 
     @Test

@@ -83,7 +83,8 @@ class MappedVolumeTest extends CliOnFakeServer {
                 Optional.empty(),
                 Optional.empty(),
                 List.of(ORDER),
-                Pool.DEFAULT);
+                Pool.DEFAULT,
+                Optional.empty());
     }
 
     private void layOut() {

@@ -134,6 +134,7 @@ final class SnapshotRoutes {
                                                 body(request, ProtectSnapshotRequest.class)));
         routes.post(Routes.SNAPSHOT_ROLLBACK, Permission.CHANGE_VOLUMES)
                 .named("rollBackVolume", "Roll a volume back to a snapshot")
+                .takes(Parameter.REVISION)
                 .body(RollbackRequest.class)
                 .destroys()
                 .repeatable()
@@ -146,6 +147,7 @@ final class SnapshotRoutes {
                                             snapshotName(request),
                                             IfMatch.of(request),
                                             body,
+                                            Query.of(request).text(Parameter.REVISION),
                                             IdempotencyKey.of(request, body));
                         });
         routes.post(Routes.VOLUME_CLONES, Permission.CHANGE_VOLUMES)

@@ -231,7 +231,7 @@ final class VolumeRoutes {
                         (admin, request) -> admin.hostAdmin().all(new Paging(request)));
         routes.post(Routes.VOLUME_HOSTS, Permission.CHANGE_VOLUMES)
                 .named("orderHost", "Have gateways offer a volume to a host over NVMe/TCP")
-                .takes(Parameter.WAIT)
+                .takes(Parameter.WAIT, Parameter.REVISION)
                 .body(HostOrderRequest.class)
                 .repeatable()
                 .answers(
@@ -242,25 +242,24 @@ final class VolumeRoutes {
                                     .order(
                                             NamedVolume.of(request),
                                             body,
+                                            Query.of(request).text(Parameter.REVISION),
                                             Query.of(request).patience(),
                                             IdempotencyKey.of(request, body));
                         });
         routes.delete(Routes.VOLUME_HOST, Permission.CHANGE_VOLUMES)
                 .named("withdrawHost", "Withdraw a host's order, and fence it")
                 .details("It needs no live gateway, and also succeeds if the host has no order.")
-                .takes(Parameter.SUBSYSTEM)
+                .takes(Parameter.REVISION)
                 .repeatable()
                 .does(
                         (admin, request) -> {
                             Exchange.endWithCaller();
-                            var subsystem = Query.of(request).text(Parameter.SUBSYSTEM);
                             admin.hostAdmin()
                                     .withdraw(
                                             NamedVolume.of(request),
                                             request.pathParam("host"),
-                                            subsystem,
-                                            IdempotencyKey.of(
-                                                    request, subsystem.stream().toList()));
+                                            Query.of(request).text(Parameter.REVISION),
+                                            IdempotencyKey.of(request, List.of()));
                         });
     }
 

@@ -4,9 +4,19 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
+import java.util.Optional;
 
-/** A change whose reply is the id of its volume, so that a {@link Receipt} keeps that. */
-public record AboutVolume(VolumeId volume, MetaCommand change) implements MetaCommand {
+/**
+ * A change whose reply is the id of its volume, so that a {@link Receipt} keeps that.
+ *
+ * @param revision that the volume must still have; see {@link Revisions}
+ */
+public record AboutVolume(VolumeId volume, MetaCommand change, Optional<String> revision)
+        implements MetaCommand {
+    public AboutVolume(VolumeId volume, MetaCommand change) {
+        this(volume, change, Optional.empty());
+    }
+
     @Override
     public int level() {
         return Math.max(ClusterLevel.PLATFORMS, change.level());
@@ -14,7 +24,9 @@ public record AboutVolume(VolumeId volume, MetaCommand change) implements MetaCo
 
     @Override
     public MetaTransition apply(MetaState state, ClusterImage image) {
-        MetaTransition done = change.apply(state, image);
+        MetaTransition done =
+                revision.flatMap(named -> Revisions.refusal(state, image, volume, named))
+                        .orElseGet(() -> change.apply(state, image));
         return done.reply().code() == ErrorCode.OK
                 ? new MetaTransition(
                         done.next(), MetaReply.ok(done.reply().mapVersion(), volume.value()))

@@ -284,7 +284,8 @@ final class Adoption {
                                 new SizeOrder(generation, Optional.of(sizeBytes), false),
                                 life.trashed(),
                                 life.labels(),
-                                life.schedule()))
+                                life.schedule(),
+                                life.revisions()))
                 .resized();
     }
 

@@ -148,20 +148,6 @@ final class HostChanges {
 
     static MetaTransition withdraw(
             MetaState state, ClusterImage image, HostCommand.Withdraw command) {
-        Optional<String> standing =
-                image.accessTo(command.volume())
-                        .orderOf(command.host())
-                        .map(HostOrder::subsystemNqn);
-        // Not a success without effect: that would tell the caller that the host is fenced.
-        if (standing.isPresent()
-                && command.subsystem().isPresent()
-                && !standing.equals(command.subsystem())) {
-            return MetaTransition.refuse(
-                    state,
-                    ErrorCode.CONFLICT,
-                    "host " + command.host() + " has another order by now, which stays",
-                    "mirach attachment ls");
-        }
         return changed(
                 state,
                 image,

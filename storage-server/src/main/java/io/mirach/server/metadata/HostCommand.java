@@ -40,24 +40,15 @@ public sealed interface HostCommand extends MetaCommand {
 
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
-            return HostChanges.order(state, image, this);
+            return Revisions.raised(state, volume, HostChanges.order(state, image, this));
         }
     }
 
-    /**
-     * Ends a host's order and its attachment; no change if it has none.
-     *
-     * @param subsystem its NQN; if given, an order with another is refused with CONFLICT
-     */
-    record Withdraw(VolumeId volume, String host, Optional<String> subsystem)
-            implements HostCommand {
-        public Withdraw(VolumeId volume, String host) {
-            this(volume, host, Optional.empty());
-        }
-
+    /** Ends a host's order and its attachment, if it has any. */
+    record Withdraw(VolumeId volume, String host) implements HostCommand {
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
-            return HostChanges.withdraw(state, image, this);
+            return Revisions.raised(state, volume, HostChanges.withdraw(state, image, this));
         }
     }
 

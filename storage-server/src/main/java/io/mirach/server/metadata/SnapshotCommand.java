@@ -85,7 +85,11 @@ public sealed interface SnapshotCommand extends MetaCommand {
             implements SnapshotCommand {
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
-            return ProjectChanges.withinQuota(state, SnapshotChanges.rollBack(state, image, this));
+            return Revisions.raised(
+                    state,
+                    volume,
+                    ProjectChanges.withinQuota(
+                            state, SnapshotChanges.rollBack(state, image, this)));
         }
     }
 

@@ -68,26 +68,13 @@ class HostChangesTest {
         MetaCommand order = order(ONE, READ_WRITE, "a");
         succeed(order);
         HostOrder first = orderOf(ONE);
-        long version = cluster.image().version();
+        VolumeAccess before = access();
 
         succeed(order);
-        assertThat(cluster.image().version()).isEqualTo(version);
+        assertThat(access()).isEqualTo(before);
 
         succeed(new HostCommand.Withdraw(VM, ONE), new HostCommand.Withdraw(VM, ONE), order);
         assertThat(orderOf(ONE).subsystem()).isNotEqualTo(first.subsystem());
-    }
-
-    @Test
-    void aWithdrawalThatNamesItsOrderSparesTheNext() {
-        MetaCommand ofNone = new HostCommand.Withdraw(VM, ONE, Optional.of(""));
-        succeed(ofNone, order(ONE, READ_WRITE, "a"));
-        MetaCommand ofFirst =
-                new HostCommand.Withdraw(VM, ONE, Optional.of(orderOf(ONE).subsystemNqn()));
-        succeed(ofFirst, ofFirst, order(ONE, READ_WRITE, "a"));
-        VolumeAccess next = access();
-
-        assertThat(List.of(outcome(ofFirst), outcome(ofNone))).containsOnly(ErrorCode.CONFLICT);
-        assertThat(access()).isEqualTo(next);
     }
 
     @Test

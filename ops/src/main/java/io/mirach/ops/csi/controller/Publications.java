@@ -124,11 +124,12 @@ record Publications(Cluster cluster, Turns turns, Patience patience) {
         if (VolumeName.isValid(volume)) {
             try (Turns.Turn turn = turns.take(volume)) {
                 cluster.remove(
-                        client -> {
-                            VolumeView seen = client.volume(volume);
-                            hosts(seen, node)
-                                    .forEach(host -> new HostClient(client).withdraw(seen, host));
-                        });
+                        client ->
+                                hosts(client.volume(volume), node)
+                                        .forEach(
+                                                host ->
+                                                        new HostClient(client)
+                                                                .withdraw(volume, host)));
             }
         }
     }

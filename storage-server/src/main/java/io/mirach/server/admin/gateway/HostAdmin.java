@@ -62,6 +62,7 @@ public record HostAdmin(
     public HostOrderView order(
             NamedVolume named,
             HostOrderRequest request,
+            Optional<String> revision,
             Duration patience,
             Optional<IdempotencyKey> key)
             throws InterruptedException {
@@ -86,7 +87,8 @@ public record HostAdmin(
                                         request.addresses(),
                                         UUID.randomUUID(),
                                         request.force(),
-                                        service.expired(volume))));
+                                        service.expired(volume)),
+                                revision));
         ClusterImage ordered = leader.image();
         if (!patience.isZero()) {
             ordered =
@@ -123,22 +125,21 @@ public record HostAdmin(
     public void withdraw(
             NamedVolume named,
             String host,
-            Optional<String> subsystem,
+            Optional<String> revision,
             Optional<IdempotencyKey> key) {
         try {
             HostOrder.checkHost(host);
         } catch (IllegalArgumentException e) {
             throw new MirachException(ErrorCode.INVALID_ARGUMENT, e.getMessage(), e);
         }
-        ClusterImage image = leader.readyImage();
-        VolumeId volume = named.in(image).id();
-        // A key is noted also if there is no order: a late repetition must spare the host's next.
-        if (key.isPresent() || image.accessTo(volume).orderOf(host).isPresent()) {
+        VolumeId volume = named.in(leader.readyImage()).id();
+        // Logged also if there is no order: one may be on its way, and the new revision stops it.
+        if (leader.level().inForce() >= ClusterLevel.HOST_ORDERS) {
             creations.changeOnce(
                     key,
                     () ->
                             new AboutVolume(
-                                    volume, new HostCommand.Withdraw(volume, host, subsystem)));
+                                    volume, new HostCommand.Withdraw(volume, host), revision));
         }
         ClusterImage fenced =
                 leader.settled(

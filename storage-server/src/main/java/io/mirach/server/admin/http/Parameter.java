@@ -46,14 +46,14 @@ public enum Parameter {
     REFUSED(Type.BOOLEAN, 0),
     /** Reverse the order. */
     REVERSE(Type.BOOLEAN, 0),
+    /** Only if the volume still has this revision; else STALE_REVISION. */
+    REVISION(Type.TEXT, ClusterLevel.PLATFORMS),
     /** Only what is later than this, in milliseconds since 1970. */
     SINCE(Type.NUMBER, 0),
     /** How many matches come before the page. */
     SKIP(Type.NUMBER, 0),
     /** By name, which is the default; or the highest first by size, use, load (IOPS) or created. */
     SORT(Type.TEXT, 0),
-    /** The subsystem of the order that is meant; empty for none. Another order stays: CONFLICT. */
-    SUBSYSTEM(Type.TEXT, 0),
     /** Only volumes with this tag: KEY or KEY=VALUE. It may be given several times. */
     TAG(Type.TEXTS, 0),
     /** A newer snapshot to compare with; else the volume as it is now. */

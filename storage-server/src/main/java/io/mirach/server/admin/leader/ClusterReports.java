@@ -13,6 +13,7 @@ import io.mirach.admin.VolumeView;
 import io.mirach.model.Attachment;
 import io.mirach.model.Audience;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Export;
 import io.mirach.model.Gateway;
 import io.mirach.model.GroupRecovery;
@@ -60,22 +61,26 @@ public final class ClusterReports {
     private static final long SCHEDULE_LATE_MS = 60_000;
 
     private final ClusterImage image;
+    private final int level;
     private final NodeObservations seen;
     private final AttachmentTerms terms;
     private final Function<PlacementGroupId, Scrubs.Progress> scrubs;
     private final long nowMs;
 
     /**
+     * @param level that is in force
      * @param scrubs how far they are
      * @param nowMs wall clock, milliseconds since 1970
      */
     public ClusterReports(
             ClusterImage image,
+            int level,
             NodeObservations seen,
             AttachmentTerms terms,
             Function<PlacementGroupId, Scrubs.Progress> scrubs,
             long nowMs) {
         this.image = image;
+        this.level = level;
         this.seen = seen;
         this.terms = terms;
         this.scrubs = scrubs;
@@ -324,7 +329,10 @@ public final class ClusterReports {
                         .filter(origin -> image.volumes().containsKey(origin.volume()))
                         .map(this::parent),
                 hosts(volume.id()),
-                image.poolOf(volume));
+                image.poolOf(volume),
+                level >= ClusterLevel.PLATFORMS
+                        ? Optional.of(volume.revision())
+                        : Optional.empty());
     }
 
     /** By volume and host. */

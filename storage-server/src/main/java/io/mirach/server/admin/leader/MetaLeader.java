@@ -227,7 +227,8 @@ public final class MetaLeader {
     }
 
     public ClusterReports reports(ClusterImage image) {
-        return new ClusterReports(image, observations, terms, scrubs::progress, clock.millis());
+        return new ClusterReports(
+                image, level().inForce(), observations, terms, scrubs::progress, clock.millis());
     }
 
     public PlacementGroup requireGroup(int pg) {

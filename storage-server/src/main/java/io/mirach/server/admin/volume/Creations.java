@@ -71,7 +71,7 @@ public final class Creations {
                             .id());
         }
         AboutVolume checked = change.get();
-        leader.change(checked.change());
+        leader.change(checked.revision().isPresent() ? checked : checked.change());
         return checked.volume();
     }
 

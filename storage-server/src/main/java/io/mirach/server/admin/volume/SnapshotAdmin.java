@@ -413,6 +413,7 @@ public final class SnapshotAdmin {
             SnapshotName name,
             IfMatch guard,
             RollbackRequest request,
+            Optional<String> revision,
             Optional<IdempotencyKey> key) {
         VolumeId id =
                 creations.changeOnce(
@@ -427,7 +428,8 @@ public final class SnapshotAdmin {
                                             volume.id(),
                                             require(volume, name, guard).id(),
                                             request.keepAs(),
-                                            clock.millis()));
+                                            clock.millis()),
+                                    revision);
                         });
         // Only a rollback's new head has another base than the old head.
         ClusterImage image =

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.admin.StatusView.Reason;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.VolumeId;
 import io.mirach.server.admin.leader.ClusterReports;
@@ -43,7 +44,9 @@ class GatewayRemediesTest {
         NodeObservations seen = new NodeObservations(nanos::get, () -> 3);
         nanos.set(TimeUnit.HOURS.toNanos(1));
         var terms = new AttachmentTerms(AttachmentTerms.DEFAULT_TERM, nanos::get);
-        var reports = new ClusterReports(image, seen, terms, group -> Scrubs.Progress.NONE, 0);
+        var reports =
+                new ClusterReports(
+                        image, ClusterLevel.NEWEST, seen, terms, group -> Scrubs.Progress.NONE, 0);
 
         assertThat(HealthReport.of(image, reports, Optional.empty()).reasons())
                 .map(Reason::remedy)

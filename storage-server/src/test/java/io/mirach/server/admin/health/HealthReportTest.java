@@ -7,6 +7,7 @@ import io.mirach.admin.StatusView;
 import io.mirach.admin.StatusView.Health;
 import io.mirach.admin.StatusView.Reason;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.StorageNode;
@@ -66,6 +67,7 @@ class HealthReportTest {
                 image(),
                 new ClusterReports(
                         image(),
+                        ClusterLevel.NEWEST,
                         seen,
                         new AttachmentTerms(AttachmentTerms.DEFAULT_TERM, () -> nowNanos),
                         group -> scrubs,

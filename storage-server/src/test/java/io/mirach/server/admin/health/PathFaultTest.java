@@ -10,6 +10,7 @@ import io.mirach.admin.HostOrderView.PathView;
 import io.mirach.admin.StatusView.Reason;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Epoch;
 import io.mirach.model.Gateway;
 import io.mirach.model.HostOrder;
@@ -159,7 +160,9 @@ class PathFaultTest {
         NodeObservations seen = new NodeObservations(nanos::get, () -> 3);
         nanos.set(TimeUnit.HOURS.toNanos(1));
         var terms = new AttachmentTerms(AttachmentTerms.DEFAULT_TERM, nanos::get);
-        var reports = new ClusterReports(image, seen, terms, group -> Scrubs.Progress.NONE, 0);
+        var reports =
+                new ClusterReports(
+                        image, ClusterLevel.NEWEST, seen, terms, group -> Scrubs.Progress.NONE, 0);
 
         assertThat(HealthReport.of(image, reports, Optional.empty()).reasons())
                 .filteredOn(reason -> reason.code().equals("GATEWAY_DOWN"))

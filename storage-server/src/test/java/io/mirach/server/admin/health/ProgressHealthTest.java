@@ -108,7 +108,8 @@ class ProgressHealthTest {
         AttachmentTerms terms = new AttachmentTerms(AttachmentTerms.DEFAULT_TERM, () -> nowNanos);
         return HealthReport.of(
                 IMAGE,
-                new ClusterReports(IMAGE, seen, terms, group -> Scrubs.Progress.NONE, 0),
+                new ClusterReports(
+                        IMAGE, ClusterLevel.NEWEST, seen, terms, group -> Scrubs.Progress.NONE, 0),
                 Optional.empty());
     }
 
