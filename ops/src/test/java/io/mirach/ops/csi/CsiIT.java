@@ -424,6 +424,11 @@ class CsiIT {
     }
 
     @Test
+    void aCallDuringWhichTheTokenChangesMakesOneVolume() throws IOException {
+        TokenChange.makesOneVolume(cluster);
+    }
+
+    @Test
     void upkeepRenewsTheTokenAndRemovesWhatHeldNothingForAWeek() {
         AtomicLong nowNanos = new AtomicLong();
         CliClock clock =

@@ -77,9 +77,12 @@ public final class Cluster {
         return found;
     }
 
-    /** Mirach's name for what CSI calls so. All projects share the names, hence the project. */
-    String nameFor(String csiName) throws InterruptedException {
-        SessionView caller = call(Cluster::session);
+    /**
+     * Mirach's name for what CSI calls so. All projects share the names, hence the project. It
+     * holds for that client alone: the next token may be another project's.
+     */
+    static String nameFor(AdminClient client, String csiName) {
+        SessionView caller = session(client);
         String project =
                 caller.role().isTenant() ? caller.projects().get(0) : VolumeLabels.DEFAULT_PROJECT;
         return "csi-" + Sha256.ofText(project + "/" + csiName).substring(0, NAME_DIGITS);

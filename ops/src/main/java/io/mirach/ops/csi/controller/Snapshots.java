@@ -26,14 +26,16 @@ record Snapshots(Cluster cluster, Turns turns, Patience patience) {
             throws InterruptedException {
         String csiName = Fields.required("name", request.getName());
         Parameters.requireKnown(request.getParametersMap(), List.of());
-        SnapshotName name =
-                new SnapshotName(
-                        Fields.volume(request.getSourceVolumeId()), cluster.nameFor(csiName));
-        try (Turns.Turn turn = turn(name)) {
-            return CreateSnapshotResponse.newBuilder()
-                    .setSnapshot(message(cluster.call(client -> create(client, name))))
-                    .build();
-        }
+        String volume = Fields.volume(request.getSourceVolumeId());
+        SnapshotView snapshot =
+                cluster.call(
+                        client -> {
+                            var name = new SnapshotName(volume, Cluster.nameFor(client, csiName));
+                            try (Turns.Turn turn = turn(name)) {
+                                return create(client, name);
+                            }
+                        });
+        return CreateSnapshotResponse.newBuilder().setSnapshot(message(snapshot)).build();
     }
 
     /** Without the volume: CSI's names are unique over all volumes. */

@@ -53,7 +53,6 @@ record Volumes(Cluster cluster, Turns turns, Patience patience) {
      * @param source VOLUME or VOLUME@SNAPSHOT; empty for none
      */
     private record Wish(
-            String name,
             Sizes sizes,
             long floorBytes,
             String source,
@@ -64,21 +63,25 @@ record Volumes(Cluster cluster, Turns turns, Patience patience) {
     CreateVolumeResponse create(io.mirach.ops.csi.wire.CreateVolumeRequest request)
             throws InterruptedException {
         Wish wish = wish(request);
-        try (Turns.Turn turn = turns.take(wish.name())) {
-            VolumeView volume = cluster.call(client -> create(client, wish));
-            io.mirach.ops.csi.wire.Volume.Builder answer =
-                    io.mirach.ops.csi.wire.Volume.newBuilder()
-                            .setVolumeId(volume.name())
-                            .setCapacityBytes(volume.sizeBytes());
-            if (!wish.source().isEmpty()) {
-                answer.setContentSource(request.getVolumeContentSource());
-            }
-            return CreateVolumeResponse.newBuilder().setVolume(answer).build();
+        VolumeView volume =
+                cluster.call(
+                        client -> {
+                            String name = Cluster.nameFor(client, request.getName());
+                            try (Turns.Turn turn = turns.take(name)) {
+                                return create(client, name, wish);
+                            }
+                        });
+        io.mirach.ops.csi.wire.Volume.Builder answer =
+                io.mirach.ops.csi.wire.Volume.newBuilder()
+                        .setVolumeId(volume.name())
+                        .setCapacityBytes(volume.sizeBytes());
+        if (!wish.source().isEmpty()) {
+            answer.setContentSource(request.getVolumeContentSource());
         }
+        return CreateVolumeResponse.newBuilder().setVolume(answer).build();
     }
 
-    private Wish wish(io.mirach.ops.csi.wire.CreateVolumeRequest request)
-            throws InterruptedException {
+    private static Wish wish(io.mirach.ops.csi.wire.CreateVolumeRequest request) {
         String csiName = Fields.required("name", request.getName());
         long floorBytes = 0;
         for (Access access : Access.of(request.getVolumeCapabilitiesList())) {
@@ -105,14 +108,7 @@ record Volumes(Cluster cluster, Turns turns, Patience patience) {
                             Math.min(DEFAULT_BYTES, sizes.mostBytes() / Block.BYTES * Block.BYTES));
         }
         VolumeLabels labels = new VolumeLabels(VolumeLabels.DEFAULT_PROJECT, tags);
-        return new Wish(
-                cluster.nameFor(csiName),
-                sizes,
-                floorBytes,
-                source,
-                labels,
-                parameters.limits(),
-                parameters.pool());
+        return new Wish(sizes, floorBytes, source, labels, parameters.limits(), parameters.pool());
     }
 
     private static String source(VolumeContentSource source) {
@@ -128,16 +124,17 @@ record Volumes(Cluster cluster, Turns turns, Patience patience) {
         return source.hasVolume() ? Fields.volume(source.getVolume().getId()) : "";
     }
 
-    private VolumeView create(AdminClient client, Wish wish) throws InterruptedException {
-        Supplier<Optional<VolumeView>> look = () -> Cluster.find(() -> client.volume(wish.name()));
-        VolumeView volume = look.get().orElseGet(() -> make(client, wish));
+    private VolumeView create(AdminClient client, String name, Wish wish)
+            throws InterruptedException {
+        Supplier<Optional<VolumeView>> look = () -> Cluster.find(() -> client.volume(name));
+        VolumeView volume = look.get().orElseGet(() -> make(client, name, wish));
         if (!wish.sizes().allows(volume.sizeBytes())
                 || !wish.source().equals(volume.labels().tags().getOrDefault(SOURCE_TAG, ""))
                 || !wish.pool().equals(volume.pool())
                 || !wish.limits().applyTo(volume.limits()).equals(volume.limits())) {
             throw Rpc.failure(
                     Status.ALREADY_EXISTS,
-                    "volume " + wish.name() + " has another size, source, pool or limit");
+                    "volume " + name + " has another size, source, pool or limit");
         }
         Predicate<VolumeView> usable = now -> now.state() == Volume.State.AVAILABLE;
         return usable.test(volume)
@@ -147,16 +144,14 @@ record Volumes(Cluster cluster, Turns turns, Patience patience) {
                                 () ->
                                         Rpc.failure(
                                                 Status.UNAVAILABLE,
-                                                "volume "
-                                                        + wish.name()
-                                                        + " is still being created"));
+                                                "volume " + name + " is still being created"));
     }
 
-    private static VolumeView make(AdminClient client, Wish wish) {
+    private static VolumeView make(AdminClient client, String name, Wish wish) {
         if (wish.source().isEmpty()) {
             return client.createVolume(
                     new CreateVolumeRequest(
-                            wish.name(),
+                            name,
                             wish.sizes().smallest(wish.floorBytes()),
                             0,
                             false,
@@ -174,7 +169,7 @@ record Volumes(Cluster cluster, Turns turns, Patience patience) {
         return client.cloneVolume(
                 parent,
                 new CloneRequest(
-                        wish.name(),
+                        name,
                         snapshot.map(SnapshotName::name),
                         Optional.of(sizeBytes),
                         Optional.of(wish.labels()),
