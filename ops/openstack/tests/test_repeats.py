@@ -200,8 +200,10 @@ def test_a_half_made_clone_that_is_given_up_is_made_again(cloud, driver, cluster
 
 def test_the_order_of_a_failed_attach_is_withdrawn(cloud, driver, ordered, monkeypatch):
     def attempt(*request):
-        send(*request)
-        raise api.MirachError("no answer", "UNKNOWN_OUTCOME")
+        answer = send(*request)
+        if request[2] == "POST":
+            raise api.MirachError("no answer", "UNKNOWN_OUTCOME")
+        return answer
 
     volume = cloud.volume()
     monkeypatch.setattr(api.Api, "_attempt", attempt)
