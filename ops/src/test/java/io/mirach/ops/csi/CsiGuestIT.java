@@ -257,7 +257,7 @@ class CsiGuestIT {
     @Test
     void aFencedNodeLosesItsOldPagesAndGetsTheVolumeBack() throws IOException {
         Claim old = Claim.of(creation("fenced", 64 * MIB), EXT4);
-        twice(old.stage(), old.publish("/k/old"));
+        twice(old.stage(), old.publish("/k/old"), old.publish("/k/same"));
         guest.run("echo kept >/k/old/file; sync; kill -STOP $(cat /pid)");
         Claim again = old.as(EXT4);
         guest.run(
@@ -265,7 +265,11 @@ class CsiGuestIT {
         twice(again.publish("/k/new"), again.stage());
         node.refuses(old.stage(), FAILED_PRECONDITION, "withdrawn");
         assertThat(guest.run("cat /k/new/file")).isEqualTo("kept");
-        twice(old.unpublish("/k/old"));
+        // The former pod must not write to the node's own folder.
+        guest.run("if echo lost | dd of=/k/old/other conv=fsync; then false; fi");
+        twice(again.publish("/k/same"));
+        assertThat(guest.run("cat /k/same/file")).isEqualTo("kept");
+        twice(old.unpublish("/k/old"), again.unpublish("/k/same"));
 
         // This time nothing new comes, and the kubelet cleans up.
         controller.call(withdrawal(again.volume(), id));

@@ -185,13 +185,9 @@ final class AttachmentChanges {
     static MetaTransition admitted(
             MetaState state, ClusterImage image, AccessCommand.AdmissionInstalled command) {
         VolumeAccess access = image.accessTo(command.volume());
-        if (access.admitted() || access.admissionVersion() != command.version()) {
-            return MetaTransition.unchanged(state);
-        }
-        MetaTransition done = MetaTransition.to(state, ImageEdit.put(image, access.asAdmitted()));
-        return access.attachments().stream().allMatch(Attachment::held)
-                ? done
-                : Revisions.raised(state, command.volume(), done);
+        return access.admitted() || access.admissionVersion() != command.version()
+                ? MetaTransition.unchanged(state)
+                : MetaTransition.to(state, ImageEdit.put(image, access.asAdmitted()));
     }
 
     static MetaTransition release(

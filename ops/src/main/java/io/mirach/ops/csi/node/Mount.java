@@ -87,6 +87,11 @@ record Mount(String device, String root, Path point, List<String> options, Strin
         return !type.equals(Access.EXT4) && !type.equals(Access.XFS);
     }
 
+    /** Whether it is a file system whose disk is gone. */
+    boolean isDead() {
+        return !isDevice() && !Files.exists(Path.of("/sys/dev/block", device));
+    }
+
     /** Of a device, such as nvme0n1. */
     String deviceName() {
         return root.substring(1);

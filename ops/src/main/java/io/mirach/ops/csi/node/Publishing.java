@@ -15,6 +15,9 @@ record Publishing(Staging staging) {
             throws IOException, InterruptedException {
         Mount source = staged.mount().orElseThrow();
         Disk disk = staging.disk(staged).orElseThrow(() -> Staging.gone(staged.volume()));
+        if (Mount.at(target).filter(Mount::isDead).isPresent()) {
+            Mount.detach(target);
+        }
         List<Mount> published = staging.publications(staged);
         Optional<Mount> there = Mount.at(target);
         if (there.isPresent()) {

@@ -49,7 +49,7 @@ record Staged(Path folder, String volume, UUID namespace, String subsystem) {
         return folder.resolve(volume + "+" + namespace + "+" + subsystem);
     }
 
-    /** Mounted only for a moment, on the way to a read-only publication. */
+    /** There only for a moment: on the way to a read-only publication, or to replace the point. */
     Path readOnlyPoint() {
         return Path.of(point() + "+ro");
     }

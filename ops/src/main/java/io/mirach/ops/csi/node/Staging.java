@@ -10,8 +10,10 @@ import io.mirach.ops.csi.rpc.Patience;
 import io.mirach.ops.csi.rpc.Rpc;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -52,10 +54,16 @@ record Staging(NvmeHost nvme, HostIdentity host, Patience patience) {
             Files.deleteIfExists(staged.point());
             Mount.makePoint(staged.point(), access.block());
             Disk disk = connect(staged, order);
-            if (access.block()) {
-                Mount.bind(disk.file(), staged.point());
-            } else {
-                disk.mount(staged.point(), access);
+            // While it is open, Linux gives its name to no other disk, even if this one is fenced.
+            try (FileChannel held = FileChannel.open(disk.file())) {
+                if (!disk(staged).equals(Optional.of(disk))) {
+                    throw gone(volume);
+                }
+                if (access.block()) {
+                    Mount.bind(disk.file(), staged.point());
+                } else {
+                    disk.mount(staged.point(), access);
+                }
             }
             LOG.info("Staged volume {} as {}", volume, disk.file());
             finish(staged, access);
@@ -136,7 +144,10 @@ record Staging(NvmeHost nvme, HostIdentity host, Patience patience) {
         }
         for (Staged each : older) {
             for (Mount user : each.users()) {
-                Mount.detach(user.point());
+                // A dead file system stays: else its pod could restart on the node's folder below.
+                if (user.isDevice()) {
+                    Mount.detach(user.point());
+                }
             }
             Mount.remove(each.readOnlyPoint());
             Mount.detach(each.point());
@@ -196,6 +207,10 @@ record Staging(NvmeHost nvme, HostIdentity host, Patience patience) {
         Mount.unmount(staged.point());
         if (disk(staged).isPresent()) {
             requireUnused(staged);
+            // Other containers' open files are out of sight.
+            if (nvme.controllers(staged.subsystem()).stream().anyMatch(NvmeHost.Controller::live)) {
+                nvme.flush(staged.namespace());
+            }
         }
         nvme.disconnect(staged.subsystem());
         Files.deleteIfExists(staged.point());
@@ -205,9 +220,9 @@ record Staging(NvmeHost nvme, HostIdentity host, Patience patience) {
     /** Whatever still uses the disk would lose its last writes. */
     private void requireUnused(Staged staged) throws IOException {
         // Containers that have the host's root keep copies of its mounts, until the point is
-        // deleted.
-        Files.delete(staged.point());
-        Files.createFile(staged.point());
+        // replaced. In one step, since its name is the only record.
+        Mount.makePoint(staged.readOnlyPoint(), !Files.isDirectory(staged.point()));
+        Files.move(staged.readOnlyPoint(), staged.point(), StandardCopyOption.ATOMIC_MOVE);
         List<String> users = nvme.users(staged.namespace());
         if (!users.isEmpty()) {
             throw Rpc.failure(
