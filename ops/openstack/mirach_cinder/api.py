@@ -83,26 +83,13 @@ class Api:
             pause_s = min(2 * pause_s, 1)
             yield
 
-    def call(
-        self,
-        method: str,
-        path: str,
-        body: Optional[Json] = None,
-        *,
-        if_id: Optional[int] = None,
-        patience_s: Optional[float] = None,
-    ) -> Json:
-        """Return the answer, or raise a MirachError. With `if_id`, a successor of the same name is not touched.
-
-        A list comes under "items".
-        """
+    def call(self, method: str, path: str, body: Optional[Json] = None, *, patience_s: Optional[float] = None) -> Json:
+        """Return the answer, or raise a MirachError. A list comes under the key `items`."""
         headers = {"Content-Type": "application/json"}
         if method != "GET":
             # An attempt that was given up may still wait in a stalled node. Under one key it changes nothing once
             # another has succeeded. The key is not derived from names: Cinder may want the same change again.
             headers["Idempotency-Key"] = str(uuid.uuid4())
-        if if_id is not None:
-            headers["If-Match"] = f'"{if_id}"'
         payload = None if body is None else json.dumps(body)
         count = len(self._endpoints)
         for _ in self.rounds(patience_s):
@@ -123,16 +110,13 @@ class Api:
         reasons = "; ".join(failure.text for failure in failures)
         raise MirachError(f"no node answered in time, see 'mirach status': {reasons}", "UNKNOWN_OUTCOME")
 
-    def call_at_revision(self, volume: str, method: str, path: str, body: Optional[Json] = None) -> Json:
+    def call_as_of_now(self, volume: str, method: str, path: str, body: Optional[Json] = None) -> Json:
         """Make a change that has no effect if Cinder dies or gives up, and it comes after the volume's next use."""
-        for _ in self.rounds():
-            revision = self.call("GET", route("volumes", volume)).get("revision")
-            if not revision:
-                raise MirachError("the cluster is not at level 4")
-            query = urllib.parse.urlencode({"revision": revision})
-            with tolerating("STALE_REVISION"):
-                return self.call(method, path + ("&" if "?" in path else "?") + query, body)
-        raise MirachError(f"others keep changing who uses {volume}; see 'mirach attachment ls'")
+        revision = self.call("GET", route("volumes", volume)).get("revision")
+        if not revision:
+            raise MirachError("the cluster is not at level 4")
+        query = urllib.parse.urlencode({"revision": revision})
+        return self.call(method, path + ("&" if "?" in path else "?") + query, body)
 
     def _attempt(
         self, endpoint: tuple[str, int], method: str, path: str, payload: Optional[str], headers: dict[str, str]

@@ -111,12 +111,11 @@ class MirachDriver(driver.VolumeDriver):  # type: ignore[misc]
         path = route("volumes", volume.name)
         now = str(not self.configuration.mirach_use_trash).lower()
         try:
-            with tolerating("NO_SUCH_VOLUME", "PRECONDITION_FAILED"):
-                found = self._api.call("GET", path)
-                if found["hosts"]:
+            with tolerating("NO_SUCH_VOLUME"):
+                if self._api.call("GET", path)["hosts"]:
                     self._hosts.end_all(volume)
-                # Cinder has no snapshot of it any more. By id: a rescheduled creation uses the name again.
-                self._api.call("DELETE", f"{path}?deferred=true&with-snapshots=true&now={now}", if_id=found["id"])
+                # Cinder has no snapshot of it any more.
+                self._api.call_as_of_now(volume.name, "DELETE", f"{path}?deferred=true&with-snapshots=true&now={now}")
         except MirachError as e:
             if e.error in ("VOLUME_IN_USE", "SNAPSHOT_PROTECTED"):
                 LOG.warning("%s", e.text)
@@ -183,7 +182,7 @@ class MirachDriver(driver.VolumeDriver):  # type: ignore[misc]
     def revert_to_snapshot(self, context: RequestContext, volume: objects.Volume, snapshot: objects.Snapshot) -> None:
         """Keep the size; what is beyond the snapshot's end reads as zeroes."""
         self._hosts.end_unattached(volume)
-        self._api.call_at_revision(volume.name, "POST", _snapshot_path(snapshot) + "/rollback", {})
+        self._api.call_as_of_now(volume.name, "POST", _snapshot_path(snapshot) + "/rollback", {})
 
     def snapshot_revert_use_temp_snapshot(self) -> bool:
         # A rollback is one step.

@@ -80,8 +80,7 @@ class HostOrders:
                 if not connector.get("ip"):
                     raise exception.InvalidConnectorException(missing="ip")
                 body["addresses"] = [connector["ip"]]
-            path = route("volumes", volume.name, "hosts") + "?wait=30s"
-            return self._api.call_at_revision(volume.name, "POST", path, body)
+            return self._change(volume, "POST", route("volumes", volume.name, "hosts") + "?wait=30s", body)
 
         for standing in self._orders(volume) if in_use else []:
             if standing["host"] == connector["nqn"]:
@@ -144,8 +143,15 @@ class HostOrders:
     def _withdraw(self, volume: objects.Volume, nqn: str) -> None:
         with tolerating("NO_SUCH_VOLUME"):
             # Also without an order: that may be on its way, or its fence may not stand yet.
-            self._api.call_at_revision(volume.name, "DELETE", route("volumes", volume.name, "hosts", nqn))
+            self._change(volume, "DELETE", route("volumes", volume.name, "hosts", nqn))
         self._doubtful.pop((volume.id, nqn), None)
+
+    def _change(self, volume: objects.Volume, method: str, path: str, body: Optional[Json] = None) -> Json:
+        """Ask again if a request that was given up comes first."""
+        for _ in self._api.rounds():
+            with tolerating("STALE_REVISION"):
+                return self._api.call_as_of_now(volume.name, method, path, body)
+        raise MirachError(f"others keep changing who uses {volume.name}; see 'mirach attachment ls'")
 
     def _orders(self, volume: objects.Volume) -> list[Json]:
         return list(self._api.call("GET", route("volumes", volume.name))["hosts"])

@@ -129,7 +129,7 @@ def test_a_deletion_that_was_given_up_spares_a_successor(cloud, driver, shown):
     waiting = given_up(driver.delete_volume, volume)
     driver.delete_volume(volume)
     driver.create_volume(volume)
-    with pytest.raises(api.MirachError, match="PRECONDITION_FAILED"):
+    with pytest.raises(api.MirachError, match="STALE_REVISION"):
         send(*waiting)
     assert shown(volume)
 
@@ -158,9 +158,13 @@ def test_an_order_that_was_given_up_gives_no_right_after_its_withdrawal(cloud, d
     assert not ordered(volume)
 
 
-def test_a_revert_that_was_given_up_loses_no_write(cloud, driver):
+@pytest.mark.parametrize("change", ["revert", "delete"])
+def test_what_was_given_up_loses_no_newer_write(cloud, driver, change):
     volume = cloud.volume("old")
-    waiting = given_up(driver.revert_to_snapshot, cloud.context, volume, cloud.snapshot(volume))
+    if change == "revert":
+        waiting = given_up(driver.revert_to_snapshot, cloud.context, volume, cloud.snapshot(volume))
+    else:
+        waiting = given_up(driver.delete_volume, volume)
     cloud.write(volume, "newer")
     with pytest.raises(api.MirachError, match="STALE_REVISION"):
         send(*waiting)

@@ -138,12 +138,13 @@ subtest 'a late request spares the next disk of its name' => sub {
     $plugin->free_image($store, $scfg, $name);
 };
 
-subtest 'a late rollback spares what happened since' => sub {
+subtest 'a late rollback or deletion spares what happened since' => sub {
     my $name = $plugin->alloc_image($store, $scfg, 109, 'raw', undef, 1024);
     $plugin->volume_snapshot($scfg, $store, $name, $_) for qw(one two);
     my $late = given_up(sub { $plugin->volume_snapshot_rollback($scfg, $store, $name, 'one') });
+    my $deletion = given_up(sub { $plugin->free_image($store, $scfg, $name) });
     $plugin->volume_snapshot_rollback($scfg, $store, $name, 'two');
-    is $late->(), 412;
+    is $_->(), 412 for $late, $deletion;
     $plugin->free_image($store, $scfg, $name);
 };
 

@@ -152,7 +152,7 @@ my sub change ($scfg, $method, $path, $rest, $body = undef, %how) {
 # The query of a change that must have no effect if others have used this volume since, however late it comes.
 my sub as_of ($volume) {
     my ($revision) = ($volume->{revision} // '') =~ /\A([\w.-]+)\z/ or die "the Mirach cluster is not at level 4\n";
-    return "?revision=$revision";
+    return "revision=$revision";
 }
 
 my sub mirach ($scfg, @words) {
@@ -174,7 +174,7 @@ my sub fence_dead_hosts ($scfg, $path, %also) {
             all { $down{ $_->{gateway} } || $also{idle} && $_->{state} && !$_->{connected} } $_->{paths}->@*;
         } @others or last;
         my ($host) = $dead->{host} =~ /\A([\w.:@~-]+)\z/;
-        call($scfg, DELETE => "$path/hosts/$host" . as_of($volume), undef, unless => ['STALE_REVISION']);
+        call($scfg, DELETE => "$path/hosts/$host?" . as_of($volume), undef, unless => ['STALE_REVISION']);
     }
     return;
 }
@@ -242,7 +242,8 @@ my sub unused ($class, $storeid, $scfg, $volname) {
 
 sub free_image ($class, $storeid, $scfg, $volname, @) {
     my $path = unused($class, $storeid, $scfg, $volname);
-    change($scfg, DELETE => $path, '?with-snapshots=true&deferred=true', undef, unless => ['NO_SUCH_VOLUME']);
+    my $volume = call($scfg, GET => $path, undef, unless => ['NO_SUCH_VOLUME']) or return;
+    call($scfg, DELETE => "$path?with-snapshots=true&deferred=true&" . as_of($volume), undef, unless => ['NO_SUCH_VOLUME']);
     return;
 }
 
@@ -318,8 +319,7 @@ sub volume_snapshot ($class, $scfg, $storeid, $volname, $snap) {
 
 sub volume_snapshot_rollback ($class, $scfg, $storeid, $volname, $snap) {
     my $path = unused($class, $storeid, $scfg, $volname);
-    my $snapshot = "$path/snapshots/" . snapshot_name($snap);
-    1 until change($scfg, POST => $snapshot, '/rollback' . as_of(call($scfg, GET => $path)), {}, unless => ['STALE_REVISION']);
+    change($scfg, POST => "$path/snapshots/" . snapshot_name($snap), '/rollback?' . as_of(call($scfg, GET => $path)), {});
     return;
 }
 

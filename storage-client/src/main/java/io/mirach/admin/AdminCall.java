@@ -43,9 +43,16 @@ public record AdminCall(String method, String path, Optional<Object> body, boole
         return new AdminCall("DELETE", path, Optional.empty(), false);
     }
 
-    /** The same, unless its volume has another {@link VolumeView#revision} by then. */
-    AdminCall at(String revision) {
-        String query = "revision=" + URLEncoder.encode(revision, StandardCharsets.UTF_8);
+    /**
+     * The same, unless that volume has another {@link VolumeView#revision} by then. So it undoes
+     * nothing if it is given up and comes late.
+     */
+    AdminCall asOf(VolumeView seen) {
+        if (seen.revision().isEmpty()) {
+            return this;
+        }
+        String query =
+                "revision=" + URLEncoder.encode(seen.revision().get(), StandardCharsets.UTF_8);
         return new AdminCall(
                 method, path + (path.contains("?") ? "&" : "?") + query, body, isRepeatable);
     }

@@ -16,7 +16,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.StringJoiner;
-import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -57,24 +56,6 @@ public final class AdminCalls {
     /** Makes the call and reads its answer as one record. */
     public <T> T one(AdminCall call, Class<T> type) {
         return parse(call, call(call), type.getSimpleName(), Json.mapper().constructType(type));
-    }
-
-    /**
-     * Makes a change at the volume's present revision, so that it has no effect if it is given up
-     * and comes late. If another change comes first, it is made again.
-     */
-    <T> T atRevision(String volume, AdminCall change, Function<AdminCall, T> make) {
-        AdminCall look = AdminCall.get(Routes.path(Routes.VOLUME, volume));
-        while (true) {
-            try {
-                return make.apply(
-                        one(look, VolumeView.class).revision().map(change::at).orElse(change));
-            } catch (MirachException e) {
-                if (e.code() != ErrorCode.STALE_REVISION) {
-                    throw e;
-                }
-            }
-        }
     }
 
     /** Makes the call and reads its answer as an array of records. */

@@ -424,10 +424,10 @@ public final class AdminClient {
 
     /** Makes the volume what it was at the snapshot. */
     public VolumeView rollBack(SnapshotName name, RollbackRequest request) {
-        return calls.atRevision(
-                name.volume(),
-                AdminCall.post(Routes.of(Routes.SNAPSHOT_ROLLBACK, name), request),
-                call -> calls.one(call, VolumeView.class));
+        return calls.one(
+                AdminCall.post(Routes.of(Routes.SNAPSHOT_ROLLBACK, name), request)
+                        .asOf(volume(name.volume())),
+                VolumeView.class);
     }
 
     /** Returns the clone, once it can be used, or after a while. */

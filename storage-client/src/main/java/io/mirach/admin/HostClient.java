@@ -1,14 +1,25 @@
 package io.mirach.admin;
 
 import io.mirach.model.HostOrder;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Function;
 
-/** Speaks the API's part about host orders. It blocks and fails as its {@link AdminClient} does. */
+/**
+ * Speaks the API's part about host orders. It blocks and fails as its {@link AdminClient} does.
+ * Each change names the volume's revision.
+ */
 public final class HostClient {
+    // Each refusal is another's success, and a volume has at most that many hosts.
+    private static final int ATTEMPTS = 256;
+
+    private final AdminClient client;
     private final AdminCalls calls;
 
     public HostClient(AdminClient client) {
+        this.client = client;
         this.calls = client.calls();
     }
 
@@ -17,14 +28,25 @@ public final class HostClient {
     }
 
     /**
+     * A forced order is refused with STALE_REVISION if another user comes first, who would lose the
+     * volume.
+     *
      * @param patience how long to wait until a gateway serves the volume; the order stands anyway
      */
     public HostOrderView order(String volume, HostOrderRequest request, Duration patience) {
-        String path = Routes.path(Routes.VOLUME_HOSTS, volume);
-        return calls.atRevision(
-                volume,
-                AdminCall.post(path + "?wait=" + patience.toSeconds() + "s", request),
-                call -> calls.one(call, HostOrderView.class));
+        return request.force()
+                ? order(client.volume(volume), request, patience)
+                : amongOthers(volume, seen -> order(seen, request, patience));
+    }
+
+    /**
+     * The same, but fails with STALE_REVISION unless the volume still has the users of that view.
+     */
+    public HostOrderView order(VolumeView seen, HostOrderRequest request, Duration patience) {
+        String path = Routes.path(Routes.VOLUME_HOSTS, seen.name());
+        return calls.one(
+                AdminCall.post(path + "?wait=" + patience.toSeconds() + "s", request).asOf(seen),
+                HostOrderView.class);
     }
 
     /** Returns once the host is fenced in every placement group, whatever order it has, or none. */
@@ -32,6 +54,19 @@ public final class HostClient {
         String path =
                 Routes.path(Routes.VOLUME_HOST, volume)
                         .replace("{host}", HostOrder.checkHost(host));
-        calls.atRevision(volume, AdminCall.delete(path), calls::call);
+        amongOthers(volume, seen -> calls.call(AdminCall.delete(path).asOf(seen)));
+    }
+
+    /** Makes the change again while those of other hosts come first. */
+    private <T> T amongOthers(String volume, Function<VolumeView, T> change) {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                return change.apply(client.volume(volume));
+            } catch (MirachException e) {
+                if (e.code() != ErrorCode.STALE_REVISION || attempt == ATTEMPTS) {
+                    throw e;
+                }
+            }
+        }
     }
 }

@@ -30,8 +30,8 @@ import java.util.stream.Stream;
  * @param parent of a clone that depends on one
  * @param hosts the orders to offer it over NVMe/TCP, by host
  * @param pool where it lies
- * @param revision changes with each host order, withdrawal and rollback, and when an attachment has
- *     ended; empty below level 4
+ * @param revision changes whenever an order or attachment comes or goes, and with each rollback;
+ *     empty below level 4
  */
 public record VolumeView(
         long id,

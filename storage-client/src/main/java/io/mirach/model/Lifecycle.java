@@ -9,14 +9,15 @@ import java.util.Optional;
  *
  * @param trashed empty unless it is in the trash
  * @param schedule of its snapshots; empty if none are taken by themselves
- * @param revisions how often its {@link Volume#revision} has changed; empty for never
+ * @param revisedIn the version of the map that gave it its {@link Volume#revision}; empty if it has
+ *     its first
  */
 public record Lifecycle(
         SizeOrder size,
         Optional<Trashed> trashed,
         VolumeLabels labels,
         Optional<SnapshotSchedule> schedule,
-        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Long> revisions) {
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Long> revisedIn) {
     /** As a new volume has it. */
     public static final Lifecycle NEW =
             new Lifecycle(
@@ -31,27 +32,26 @@ public record Lifecycle(
         trashed = trashed == null ? Optional.empty() : trashed;
         labels = labels == null ? VolumeLabels.NONE : labels;
         schedule = schedule == null ? Optional.empty() : schedule;
-        revisions = revisions == null ? Optional.empty() : revisions;
+        revisedIn = revisedIn == null ? Optional.empty() : revisedIn;
     }
 
     Lifecycle with(SizeOrder next) {
-        return new Lifecycle(next, trashed, labels, schedule, revisions);
+        return new Lifecycle(next, trashed, labels, schedule, revisedIn);
     }
 
     public Lifecycle with(Optional<Trashed> next) {
-        return new Lifecycle(size, next, labels, schedule, revisions);
+        return new Lifecycle(size, next, labels, schedule, revisedIn);
     }
 
     public Lifecycle with(VolumeLabels next) {
-        return new Lifecycle(size, trashed, next, schedule, revisions);
+        return new Lifecycle(size, trashed, next, schedule, revisedIn);
     }
 
     public Lifecycle scheduled(Optional<SnapshotSchedule> next) {
-        return new Lifecycle(size, trashed, labels, next, revisions);
+        return new Lifecycle(size, trashed, labels, next, revisedIn);
     }
 
-    public Lifecycle revised() {
-        return new Lifecycle(
-                size, trashed, labels, schedule, Optional.of(revisions.orElse(0L) + 1));
+    public Lifecycle revised(long mapVersion) {
+        return new Lifecycle(size, trashed, labels, schedule, Optional.of(mapVersion));
     }
 }

@@ -116,7 +116,11 @@ public record Volume(
 
     /** Names this volume as of its last change of users or rollback. No other volume has it. */
     public String revision() {
-        return id.value() + "." + lifecycle.revisions().orElse(0L);
+        return id.value() + "." + lifecycle.revisedIn().orElse(0L);
+    }
+
+    public Volume revised(long mapVersion) {
+        return with(lifecycle.revised(mapVersion));
     }
 
     public Volume inState(State next) {

@@ -29,8 +29,10 @@ import picocli.CommandLine.Command;
 final class UnmapCommand extends DiskCommand {
     /**
      * @param order empty if the host was fenced, or the volume is deleted
+     * @param volume its name by now; empty if that is unknown
      */
-    private record Mapping(UUID namespace, Optional<HostOrderView> order) {}
+    private record Mapping(
+            UUID namespace, Optional<HostOrderView> order, Optional<String> volume) {}
 
     UnmapCommand(Machine machine) {
         super(machine);
@@ -53,7 +55,7 @@ final class UnmapCommand extends DiskCommand {
             UUID namespace = namespace(cluster, volume);
             Optional<HostOrderView> order = host.flatMap(nqn -> orderOf(volume, nqn));
             if (order.isPresent() || mapped.orElse(namespace).equals(namespace)) {
-                return new Mapping(namespace, order);
+                return new Mapping(namespace, order, Optional.of(name));
             }
         } catch (MirachException e) {
             if (e.code() != ErrorCode.NO_SUCH_VOLUME || mapped.isEmpty()) {
@@ -62,13 +64,13 @@ final class UnmapCommand extends DiskCommand {
         }
         // It was deleted or renamed while this host had its disk.
         UUID namespace = mapped.orElseThrow();
-        return new Mapping(
-                namespace,
+        Optional<HostOrderView> found =
                 new HostClient(client)
                         .all().stream()
                                 .filter(order -> order.namespace().equals(namespace))
                                 .filter(order -> host.equals(Optional.of(order.host())))
-                                .findFirst());
+                                .findFirst();
+        return new Mapping(namespace, found, found.map(HostOrderView::volume));
     }
 
     @Override
@@ -97,11 +99,13 @@ final class UnmapCommand extends DiskCommand {
         // First, or the unit would connect it again.
         kept.forget(namespace);
         subsystems.forEach(kernel::disconnect);
-        if (order.isPresent()) {
-            new HostClient(client).withdraw(order.get().volume(), order.get().host());
-            // A path that showed no disk, or that the unit was just adding.
-            kernel.disconnect(order.get().subsystem());
+        Optional<String> host = HostIdentity.storedNqn(machine);
+        // Also without an order: that of a map which was cut off may be on its way.
+        if (mapping.volume().isPresent() && host.isPresent()) {
+            new HostClient(client).withdraw(mapping.volume().get(), host.get());
         }
+        // A path that showed no disk, or that the unit was just adding.
+        order.map(HostOrderView::subsystem).ifPresent(kernel::disconnect);
         out.println(
                 "volume "
                         + name

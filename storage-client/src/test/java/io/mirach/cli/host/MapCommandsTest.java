@@ -288,10 +288,19 @@ class MapCommandsTest extends CliOnFakeServer {
     void anOrderIsGivenAgainIfAnotherChangeCameFirst() throws IOException {
         cluster(NEAR)
                 .on(VOLUME, volume())
-                .refuse(ORDER, "STALE_REVISION", "another revision", "")
+                .refuse(ORDER, "STALE_REVISION", "another revision", "look")
                 .on(ORDER, order("nqn.a", false));
         assertThat(run("map", "db").exitCode()).isZero();
         assertThat(server.calls()).containsSequence(VOLUME, ORDER, VOLUME, ORDER);
+    }
+
+    @Test
+    void aForcedOrderIsNotGivenAgainOverAnotherUser() throws IOException {
+        cluster(NEAR)
+                .on(VOLUME, volume())
+                .refuse(ORDER, "STALE_REVISION", "another revision", "look");
+        assertFails(run("map", "db", "--force"), 4, "STALE_REVISION");
+        assertThat(server.calls()).containsOnlyOnce(ORDER);
     }
 
     @Test
@@ -385,6 +394,7 @@ class MapCommandsTest extends CliOnFakeServer {
         free("nqn.b");
         assertThat(run("unmap", "db"))
                 .isEqualTo(new CliRun(0, "volume db is not mapped here\n", ""));
+        assertThat(server.calls()).as("an order may be on its way").endsWith(WITHDRAW);
     }
 
     @Test

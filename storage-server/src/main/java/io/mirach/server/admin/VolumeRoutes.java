@@ -132,7 +132,11 @@ final class VolumeRoutes {
         routes.delete(Routes.VOLUME, Permission.CHANGE_VOLUMES)
                 .named("deleteVolume", "Move a volume to the trash, or delete it for good")
                 .takes(Parameter.NOW, Permission.PURGE)
-                .takes(Parameter.WITH_SNAPSHOTS, Parameter.DEFERRED, Parameter.KEEP_SNAPSHOTS)
+                .takes(
+                        Parameter.WITH_SNAPSHOTS,
+                        Parameter.DEFERRED,
+                        Parameter.KEEP_SNAPSHOTS,
+                        Parameter.REVISION)
                 .repeatable()
                 .does(VolumeRoutes::delete);
     }
@@ -145,7 +149,12 @@ final class VolumeRoutes {
                         query.isSet(Parameter.WITH_SNAPSHOTS),
                         query.isSet(Parameter.DEFERRED),
                         query.isSet(Parameter.KEEP_SNAPSHOTS));
-        admin.volumeAdmin().delete(NamedVolume.of(request), how, IdempotencyKey.of(request, how));
+        admin.volumeAdmin()
+                .delete(
+                        NamedVolume.of(request),
+                        how,
+                        query.text(Parameter.REVISION),
+                        IdempotencyKey.of(request, how));
     }
 
     private static Predicate<Volume> wanted(Query query) {

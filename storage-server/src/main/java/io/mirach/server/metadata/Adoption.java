@@ -121,7 +121,8 @@ final class Adoption {
                         Volume.State.CREATING,
                         recovery.atMs())
                 .withOrigin(heldOrigin())
-                .with(Lifecycle.NEW.with(new VolumeLabels(FOUND + generation, Map.of())));
+                .with(Lifecycle.NEW.with(new VolumeLabels(FOUND + generation, Map.of())))
+                .revised(generation);
     }
 
     /**
@@ -285,7 +286,7 @@ final class Adoption {
                                 life.trashed(),
                                 life.labels(),
                                 life.schedule(),
-                                life.revisions()))
+                                life.revisedIn()))
                 .resized();
     }
 

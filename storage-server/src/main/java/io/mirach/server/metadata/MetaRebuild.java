@@ -54,7 +54,10 @@ public record MetaRebuild(
         long admission = Math.max(floor, drawn.nextAdmission());
         MetaState next =
                 old.with(
-                                fenced(placed(old.image().orElse(topology), floor), admission)
+                                fenced(
+                                                placed(old.image().orElse(topology), floor),
+                                                admission,
+                                                floor)
                                         .at(Math.max(floor, old.version() + 1)),
                                 new MetaState.Counters(
                                         Math.max(floor, drawn.nextVolume()),
@@ -144,7 +147,7 @@ public record MetaRebuild(
     }
 
     /** Orders to gateways go too: they may have been withdrawn, or given to another since. */
-    private static ClusterImage fenced(ClusterImage image, long admission) {
+    private static ClusterImage fenced(ClusterImage image, long admission, long floor) {
         ClusterImage next = image;
         for (Volume volume : image.volumes().values()) {
 
@@ -158,7 +161,9 @@ public record MetaRebuild(
                             .toAdmit(admission);
             next =
                     ImageEdit.put(
-                            ImageEdit.put(next, volume.inState(Volume.State.CREATING)), nobody);
+                            ImageEdit.put(
+                                    next, volume.inState(Volume.State.CREATING).revised(floor)),
+                            nobody);
         }
         return next;
     }

@@ -18,7 +18,8 @@ public record MetaTransition(MetaState next, MetaReply reply) {
         if (image.isEmpty()) {
             return refuse(state, ErrorCode.NOT_INITIALISED, "the cluster is not formed yet");
         }
-        return BackupEdit.held(command, state, command.apply(state, image.get()));
+        return Revisions.raisedWithUsers(
+                state, BackupEdit.held(command, state, command.apply(state, image.get())));
     }
 
     static MetaTransition to(

@@ -1,23 +1,50 @@
 package io.mirach.server.metadata;
 
+import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.Volume;
+import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
+import java.util.List;
 import java.util.Optional;
 
 /**
  * Keeps a request that was given up, and comes late, from undoing what happened since. Pure.
  *
- * <p>A volume gets another revision with each host order and withdrawal, also one that changes
- * nothing else, with each rollback, and whenever an attachment has ended. A rollback needs all
- * attachments to have ended, so one that names a revision loses no later write.
+ * <p>A volume gets another revision whenever an order or attachment comes or goes, with each
+ * rollback, and with a host order or withdrawal that changes nothing else. A rollback or deletion
+ * needs all users to be gone, so one that names a revision loses no later write.
  */
 final class Revisions {
     private Revisions() {}
 
-    /** That change, and the volume's next revision with it, unless it was refused. */
+    /** What any command has made, with new revisions for the volumes whose users it has changed. */
+    static MetaTransition raisedWithUsers(MetaState before, MetaTransition done) {
+        ClusterImage was = before.image().orElseThrow();
+        ClusterImage now = done.next().image().orElseThrow();
+        MetaTransition raised = done;
+        for (VolumeId id : now.volumesChangedSince(was)) {
+            if (!users(was.accessTo(id)).equals(users(now.accessTo(id)))) {
+                raised = raised(before, id, raised);
+            }
+        }
+        return raised;
+    }
+
+    /** A host counts by its order. What its gateways attach meanwhile would refuse its driver. */
+    private static List<?> users(VolumeAccess access) {
+        return List.of(
+                access.hosts(),
+                access.exports(),
+                access.attachments().stream()
+                        .filter(each -> each.nqn().isEmpty())
+                        .map(Attachment::epoch)
+                        .toList());
+    }
+
+    /** That change, and a new revision of the volume with it, unless it was refused. */
     static MetaTransition raised(MetaState before, VolumeId id, MetaTransition done) {
         ClusterImage image = done.next().image().orElseThrow();
         Volume volume = image.volumes().get(id);
@@ -26,10 +53,10 @@ final class Revisions {
                 || before.level().inForce() < ClusterLevel.PLATFORMS) {
             return done;
         }
+        long version = Math.max(image.version(), before.version() + 1);
         return MetaTransition.to(
                 done.next(),
-                image.at(before.version() + 1)
-                        .with(image.volumes().with(volume.with(volume.lifecycle().revised()))),
+                image.at(version).with(image.volumes().with(volume.revised(version))),
                 done.next().counters(),
                 done.reply().id());
     }

@@ -68,6 +68,16 @@ class MetaRebuildTest {
     }
 
     @Test
+    void noRevisionHoldsAgainThatTheSurvivorLastKnew() {
+        MetaState knowing = MetaFixtures.after(MetaFixtures.form(), MetaFixtures.create("db"));
+        String first = knowing.image().orElseThrow().volumes().get(DB).revision();
+
+        assertThat(after(new SnapshotCommand.CreateSnapshot(DB, "new", 0)).revision())
+                .isNotEqualTo(first);
+        assertThat(adopted(MetaFixtures.after(MetaFixtures.form())).revision()).isNotEqualTo(first);
+    }
+
+    @Test
     void poolsAndTheirGroupsStay() {
         Pool fast = MetaFixtures.pool("fast", Optional.of(5L));
         BackupSite site = new BackupSite(1);

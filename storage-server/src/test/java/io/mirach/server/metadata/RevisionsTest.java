@@ -105,6 +105,21 @@ class RevisionsTest {
     }
 
     @Test
+    void aLateForcedOrderSparesAnAttachmentThatCameSince() {
+        MetaCommand late = asOfNow(MetaFixtures.orderHost(VM, HOST, READ_WRITE, true, "a"));
+        succeed(MetaFixtures.attach(1, "a", "proof"));
+        assertStale(late);
+    }
+
+    @Test
+    void aLateOrderGivesNoRightBackThatAnExportHasTaken() {
+        succeed(ORDER);
+        MetaCommand late = asOfNow(ORDER);
+        succeed(Tenancy.export(VM, "a"));
+        assertStale(late);
+    }
+
+    @Test
     void aSuccessorOfTheNameHasAnotherRevision() {
         String revision = volume().revision();
         succeed(new VolumeCommand.RenameVolume(VM, "former"));
@@ -138,6 +153,6 @@ class RevisionsTest {
         succeed(rollBack());
         assertThat(MetaRecords.all(cluster.state))
                 .toIterable()
-                .noneMatch(record -> new String(record.getValue(), UTF_8).contains("revisions"));
+                .noneMatch(record -> new String(record.getValue(), UTF_8).contains("revisedIn"));
     }
 }

@@ -105,7 +105,7 @@ final class AdminOrders {
         return switch (code) {
             // A gateway gives a volume back a moment after its last client left. The admin client
             // says UNREACHABLE only of what was never sent.
-            case VOLUME_IN_USE, UNREACHABLE -> true;
+            case VOLUME_IN_USE, STALE_REVISION, UNREACHABLE -> true;
             default ->
                     code.handling() == ErrorCode.Handling.RETRY
                             || code.handling() == ErrorCode.Handling.REROUTE;

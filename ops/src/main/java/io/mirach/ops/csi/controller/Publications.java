@@ -66,7 +66,8 @@ record Publications(Cluster cluster, Turns turns, Patience patience) {
             AdminClient client, String volume, NodeId node, Attachment.Mode mode)
             throws InterruptedException {
         String host = node.host().nqn();
-        for (HostOrderView other : client.volume(volume).hosts()) {
+        VolumeView seen = client.volume(volume);
+        for (HostOrderView other : seen.hosts()) {
             if (other.host().equals(host) && other.mode() != mode) {
                 throw Rpc.failure(
                         Status.ALREADY_EXISTS,
@@ -91,7 +92,7 @@ record Publications(Cluster cluster, Turns turns, Patience patience) {
         }
         return new HostClient(client)
                 .order(
-                        volume,
+                        seen,
                         new HostOrderRequest(host, List.of(node.gateway()), mode, List.of(), false),
                         ATTACH_TIME);
     }

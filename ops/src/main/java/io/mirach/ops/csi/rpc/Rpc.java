@@ -183,7 +183,7 @@ public final class Rpc {
             case FORBIDDEN -> Status.PERMISSION_DENIED;
             case UNAUTHENTICATED -> Status.UNAUTHENTICATED;
             // An earlier call, whose answer was lost, has just taken effect.
-            case VOLUME_EXISTS, SNAPSHOT_EXISTS -> Status.ABORTED;
+            case VOLUME_EXISTS, SNAPSHOT_EXISTS, STALE_REVISION -> Status.ABORTED;
             default -> Status.UNAVAILABLE;
         };
     }

@@ -239,13 +239,17 @@ public final class VolumeAdmin {
     /**
      * To the trash, unless there is none. Else returns once its blocks are gone, or are sure to go.
      */
-    public void delete(NamedVolume named, Deletion how, Optional<IdempotencyKey> key) {
+    public void delete(
+            NamedVolume named,
+            Deletion how,
+            Optional<String> revision,
+            Optional<IdempotencyKey> key) {
         VolumeId id =
                 creations.changeOnce(
                         key,
                         () -> {
                             Volume volume = named.in(leader.readyImage());
-                            return new AboutVolume(volume.id(), deletion(volume, how));
+                            return new AboutVolume(volume.id(), deletion(volume, how), revision);
                         });
         if (!how.deferred() && !how.keepSnapshots() && skipsTrash(how)) {
             leader.settled(image -> !image.volumes().containsKey(id));
