@@ -20,12 +20,7 @@ public record Lifecycle(
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Long> revisedIn) {
     /** As a new volume has it. */
     public static final Lifecycle NEW =
-            new Lifecycle(
-                    SizeOrder.NONE,
-                    Optional.empty(),
-                    VolumeLabels.NONE,
-                    Optional.empty(),
-                    Optional.empty());
+            new Lifecycle(SizeOrder.NONE, Optional.empty(), VolumeLabels.NONE, Optional.empty());
 
     public Lifecycle {
         size = size == null ? SizeOrder.NONE : size;
@@ -33,6 +28,15 @@ public record Lifecycle(
         labels = labels == null ? VolumeLabels.NONE : labels;
         schedule = schedule == null ? Optional.empty() : schedule;
         revisedIn = revisedIn == null ? Optional.empty() : revisedIn;
+    }
+
+    /** With its first revision. */
+    public Lifecycle(
+            SizeOrder size,
+            Optional<Trashed> trashed,
+            VolumeLabels labels,
+            Optional<SnapshotSchedule> schedule) {
+        this(size, trashed, labels, schedule, Optional.empty());
     }
 
     Lifecycle with(SizeOrder next) {
