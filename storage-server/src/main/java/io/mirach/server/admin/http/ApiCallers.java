@@ -29,6 +29,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.eclipse.jetty.http.HttpStatus;
 
@@ -80,12 +81,17 @@ public final class ApiCallers {
                 : Shares.Party.of(of(request));
     }
 
-    /** As the audit log names it. */
+    /** As the audit log names it. A revision is left out, as If-Match is: it orders nothing. */
     public static String action(Context request) {
+        String query =
+                Stream.ofNullable(request.queryString())
+                        .flatMap(all -> Stream.of(all.split("&", -1)))
+                        .filter(part -> !part.startsWith(Parameter.REVISION.word() + "="))
+                        .collect(Collectors.joining("&"));
         return request.method().name()
                 + " "
                 + request.path()
-                + (request.queryString() == null ? "" : "?" + request.queryString());
+                + (query.isEmpty() ? "" : "?" + query);
     }
 
     static String header(Caller caller) throws JsonProcessingException {
