@@ -46,7 +46,7 @@ class OfferedClassesTest {
     @TempDir Path folder;
 
     @ParameterizedTest
-    @ValueSource(strings = {"1b2df19", "40e3af86"})
+    @ValueSource(strings = {"1b2df19", "40e3af86", "d098770d"})
     void allThatAReleaseOfferedIsStillThere(String release) throws Exception {
         Path released = compile(release);
         Path present =
