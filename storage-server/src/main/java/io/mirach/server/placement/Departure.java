@@ -46,7 +46,23 @@ final class Departure {
                 : costInRackOf(load.image.nodes().get(from.node()));
     }
 
-    boolean isOnOtherClass() {
+    /** Which rule of its pool the present place breaks, if any. */
+    Optional<String> misplacement() {
+        if (cost() < FailureDomains.FORBIDDEN) {
+            return Optional.empty();
+        }
+        Pool pool = group.seen.pool();
+        if (isOnOtherClass()) {
+            return Optional.of("lie on disks that are not of class " + pool.deviceClass());
+        }
+        String domain = pool.domain().name().toLowerCase(Locale.ROOT);
+        return Optional.of(
+                FailureDomains.names(pool.domain(), load.image.nodes().get(from.node()))
+                        ? "would not leave a majority if their " + domain + " were lost"
+                        : "are on nodes that name no " + domain);
+    }
+
+    private boolean isOnOtherClass() {
         ClusterSight.Room room = load.sight.rooms().get(from.dataDir());
         return !group.seen.isMeta()
                 && room != null
@@ -63,7 +79,10 @@ final class Departure {
     }
 
     private int costInRackOf(StorageNode node) {
-        return FailureDomains.cost(group.seen.pool(), node, others);
+        return group.seen.isMeta()
+                ? FailureDomains.metaCost(
+                        load.metaRules.required(), group.replicas.size(), node, others)
+                : FailureDomains.cost(group.seen.pool(), node, others);
     }
 
     int costAt(Dir to) {

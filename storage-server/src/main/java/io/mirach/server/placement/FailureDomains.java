@@ -3,6 +3,7 @@ package io.mirach.server.placement;
 import io.mirach.model.Pool;
 import io.mirach.model.StorageNode;
 import java.util.List;
+import java.util.Set;
 
 /** The rules for which nodes may hold a group's replicas together. Pure. */
 final class FailureDomains {
@@ -10,6 +11,7 @@ final class FailureDomains {
     static final int FORBIDDEN = 1_000_000;
 
     // Each weighs more than any number of the next.
+    private static final int META_BREAKS_RULE = 1_000;
     private static final int SHARED_ZONE = 100;
     private static final int NONE_IN_LEADING_ZONE = 10;
     private static final int SHARED_RACK = 1;
@@ -26,15 +28,46 @@ final class FailureDomains {
             racks += share(Pool.Domain.RACK, node, other) ? 1 : 0;
             led |= mayLead(pool, other);
         }
-        boolean forbidden =
-                switch (pool.domain()) {
-                    case NODE -> false;
-                    case RACK -> node.rack().isEmpty() || racks >= pool.mostPerDomain();
-                    case ZONE -> node.zone().isEmpty() || zones >= pool.mostPerDomain();
-                };
-        return forbidden
+        return breaks(pool.domain(), pool.mostPerDomain(), node, others)
                 ? FORBIDDEN
                 : zones * SHARED_ZONE + racks * SHARED_RACK + (led ? 0 : NONE_IN_LEADING_ZONE);
+    }
+
+    /**
+     * The same for a meta group of that size. It prefers the pools' domains, but a bad place is
+     * better than a missing member.
+     */
+    static int metaCost(
+            Set<Pool.Domain> required, int size, StorageNode node, List<StorageNode> others) {
+        int cost = cost(GroupInSight.META_RULES, node, others);
+        for (Pool.Domain domain : required) {
+            cost += breaks(domain, size / 2, node, others) ? META_BREAKS_RULE : 0;
+        }
+        return cost;
+    }
+
+    /**
+     * A replica on a node that names no domain has to leave, so it rules out no place for the
+     * others.
+     */
+    private static boolean breaks(
+            Pool.Domain domain, int most, StorageNode node, List<StorageNode> others) {
+        if (domain == Pool.Domain.NODE) {
+            return false;
+        }
+        int sharing = 0;
+        for (StorageNode other : others) {
+            sharing += names(domain, other) && share(domain, node, other) ? 1 : 0;
+        }
+        return !names(domain, node) || sharing >= most;
+    }
+
+    static boolean names(Pool.Domain domain, StorageNode node) {
+        return switch (domain) {
+            case NODE -> true;
+            case RACK -> !node.rack().isEmpty();
+            case ZONE -> !node.zone().isEmpty();
+        };
     }
 
     /**

@@ -97,7 +97,9 @@ final class LevelPlan {
                 if (cost > 0
                         && replica.costsLessInAny(
                                 cost,
-                                FailureDomains.dependsOnRack(group.seen.pool(), cost)
+                                group.seen.isMeta()
+                                                || FailureDomains.dependsOnRack(
+                                                        group.seen.pool(), cost)
                                         ? racks
                                         : zones)
                         && isMovable(group)) {

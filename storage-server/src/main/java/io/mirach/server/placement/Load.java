@@ -111,6 +111,7 @@ final class Load {
 
     final ClusterImage image;
     final ClusterSight sight;
+    final MetaRules metaRules;
 
     /** The meta group first. Those that nobody leads are among them. */
     final List<Weighed> groups = new ArrayList<>();
@@ -122,6 +123,7 @@ final class Load {
     Load(ClusterImage image, ClusterSight sight, List<GroupInSight> all) {
         this.image = image;
         this.sight = sight;
+        this.metaRules = MetaRules.of(image);
         image.nodes().values().stream()
                 .filter(
                         node ->

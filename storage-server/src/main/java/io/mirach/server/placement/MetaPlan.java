@@ -1,27 +1,21 @@
 package io.mirach.server.placement;
 
+import static io.mirach.server.placement.MetaRules.LARGE;
+import static io.mirach.server.placement.MetaRules.SMALL;
+
 import io.mirach.model.NodeDuty;
 import io.mirach.model.Pool;
 import io.mirach.model.Replica;
 import io.mirach.model.ReplicaSet;
 import io.mirach.model.StorageNode;
-import java.util.ArrayList;
-import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/**
- * Gives the meta group five members while there are five nodes, and three when there are fewer.
- * Pure.
- */
+/** Gives the meta group three members or five, as {@link MetaRules} says. Pure. */
 final class MetaPlan {
-    static final int SMALL = 3;
-    static final int LARGE = 5;
-
     private MetaPlan() {}
 
     static Optional<Step> next(Load load) {
@@ -30,23 +24,49 @@ final class MetaPlan {
         if (set.move().isPresent() || meta.seen.known().isEmpty()) {
             return Optional.empty();
         }
-        long staying =
-                load.image.nodes().values().stream()
-                        .filter(node -> node.duty().state() != NodeDuty.State.DRAINING)
-                        .count();
-        int wanted = staying >= LARGE ? LARGE : SMALL;
+        List<StorageNode> staying = staying(load);
+        int wanted = load.metaRules.size(staying, load.sight.away());
         if (set.replicas().size() == wanted) {
             return Optional.empty();
         }
         return Optional.of(wanted == LARGE ? grown(load, meta) : shrunk(load, meta))
                 .filter(members -> members.size() == wanted)
+                .filter(
+                        members ->
+                                staying.size() < LARGE || !weakens(load, set.replicas(), members))
                 .map(
                         members ->
                                 new GroupStep.ResizeMetaGroup(
                                         meta.seen.group(), set.version(), members));
     }
 
-    /** Not if a zone or rack would get the majority that has none now. */
+    /** Whether it is about to drop members, which then need no other place. */
+    static boolean shrinks(Load load) {
+        List<StorageNode> staying = staying(load);
+        return load.sight.disks().atLevel4()
+                && staying.size() >= SMALL
+                && load.metaRules.size(staying, load.sight.away())
+                        < load.image.metaReplicas().replicas().size();
+    }
+
+    private static List<StorageNode> staying(Load load) {
+        return load.image.nodes().values().stream()
+                .filter(node -> node.duty().state() != NodeDuty.State.DRAINING)
+                .toList();
+    }
+
+    /**
+     * Whether a domain would get the quorum. A pool of five replicas outweighs the domains that no
+     * pool requires.
+     */
+    private static boolean weakens(Load load, List<Replica> before, List<Replica> after) {
+        MetaRules rules = load.metaRules;
+        return Stream.of(Pool.Domain.values())
+                .filter(domain -> !rules.needsFive() || rules.required().contains(domain))
+                .anyMatch(
+                        domain -> survives(load, before, domain) && !survives(load, after, domain));
+    }
+
     private static List<Replica> grown(Load load, Load.Weighed meta) {
         if (!meta.seen.isWhole()) {
             return List.of();
@@ -60,11 +80,9 @@ final class MetaPlan {
                 meta.replicas.stream()
                         .map(member -> load.image.nodes().get(member.node()))
                         .toList();
-        List<StorageNode> after = completed(before, places.keySet(), LARGE);
-        return Stream.of(Pool.Domain.values())
-                        .anyMatch(domain -> survives(before, domain) && !survives(after, domain))
-                ? List.of()
-                : after.stream().map(places::get).toList();
+        return load.metaRules.completed(before, places.keySet(), LARGE).stream()
+                .map(places::get)
+                .toList();
     }
 
     /** The leader stays: others look for it among the members. */
@@ -78,41 +96,22 @@ final class MetaPlan {
             }
         }
         return load.image.nodeOfDataDir(view.leader()).filter(sound::containsKey).stream()
-                .flatMap(leader -> completed(List.of(leader), sound.keySet(), SMALL).stream())
+                .flatMap(
+                        leader ->
+                                load
+                                        .metaRules
+                                        .completed(List.of(leader), sound.keySet(), SMALL)
+                                        .stream())
                 .map(sound::get)
                 .toList();
     }
 
-    private static boolean survives(List<StorageNode> members, Pool.Domain domain) {
-        return members.stream()
-                .allMatch(
-                        lost ->
-                                2
-                                                * members.stream()
-                                                        .filter(
-                                                                member ->
-                                                                        FailureDomains.share(
-                                                                                domain, lost,
-                                                                                member))
-                                                        .count()
-                                        < members.size());
-    }
-
-    /** Up to so many, by those that share least with the others. */
-    static List<StorageNode> completed(
-            List<StorageNode> first, Collection<StorageNode> among, int count) {
-        List<StorageNode> chosen = new ArrayList<>(first);
-        for (int i = first.size(); i < count; i++) {
-            among.stream()
-                    .filter(node -> !chosen.contains(node))
-                    .min(
-                            Comparator.<StorageNode>comparingInt(
-                                            node ->
-                                                    FailureDomains.cost(
-                                                            GroupInSight.META_RULES, node, chosen))
-                                    .thenComparing(StorageNode::name))
-                    .ifPresent(chosen::add);
-        }
-        return chosen;
+    private static boolean survives(Load load, List<Replica> members, Pool.Domain domain) {
+        List<StorageNode> alive =
+                members.stream()
+                        .filter(member -> !load.sight.away().contains(member.node()))
+                        .flatMap(member -> load.image.nodeOfDataDir(member.dataDir()).stream())
+                        .toList();
+        return MetaRules.survives(alive, members.size(), domain);
     }
 }

@@ -3,7 +3,6 @@ package io.mirach.server.placement;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Layout;
 import io.mirach.model.NodeDuty;
-import io.mirach.model.Pool;
 import io.mirach.model.Replica;
 import io.mirach.model.ReplicaMove;
 import io.mirach.model.ReplicaMove.Reason;
@@ -14,7 +13,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -32,6 +30,7 @@ final class MovePlan {
     private final ClusterSight sight;
 
     private final Load load;
+    private final boolean replacesAway;
     // The receivers of moves, but for those of rebalancing, which give way.
     private final Set<Replica> busy = new HashSet<>();
 
@@ -47,8 +46,13 @@ final class MovePlan {
         this.image = load.image;
         this.sight = load.sight;
         this.load = load;
+        this.replacesAway = isLocal();
         for (Weighed group : load.groups) {
-            group.seen.replicaSet().move().ifPresent(this::engage);
+            group.seen
+                    .replicaSet()
+                    .move()
+                    .filter(move -> mayCopy(group.seen))
+                    .ifPresent(this::engage);
             Set<UUID> learners =
                     group.seen.known().map(view -> view.members().learners()).orElse(Set.of());
             for (Replica member : group.seen.replicaSet().replicas()) {
@@ -59,9 +63,25 @@ final class MovePlan {
         }
     }
 
+    /** A group without a quorum copies nothing, and must not hold up the repair of others. */
+    private boolean mayCopy(GroupInSight group) {
+        List<Replica> members = group.replicaSet().replicas();
+        return group.leader().isPresent()
+                || 2
+                                * members.stream()
+                                        .filter(
+                                                member ->
+                                                        sight.rooms().containsKey(member.dataDir()))
+                                        .count()
+                        > members.size();
+    }
+
     Prospect prospect() {
         List<Prospect.Finding> stuck = new ArrayList<>();
         for (Leaving each : leaving()) {
+            if (each.group().seen.isMeta() && MetaPlan.shrinks(load)) {
+                continue;
+            }
             Departure replica = new Departure(load, each.group(), each.replica());
             replica.obstacle(withoutWaiting(replica))
                     .ifPresent(why -> stuck.add(finding(replica, why)));
@@ -71,18 +91,7 @@ final class MovePlan {
         for (Weighed group : load.groups) {
             for (Replica member : group.replicas) {
                 Departure replica = new Departure(load, group, member);
-                if (replica.cost() >= FailureDomains.FORBIDDEN) {
-                    Pool pool = group.seen.pool();
-                    misplaced.add(
-                            finding(
-                                    replica,
-                                    replica.isOnOtherClass()
-                                            ? "lie on disks that are not of class "
-                                                    + pool.deviceClass()
-                                            : "would not leave a majority if their "
-                                                    + pool.domain().name().toLowerCase(Locale.ROOT)
-                                                    + " were lost"));
-                }
+                replica.misplacement().ifPresent(why -> misplaced.add(finding(replica, why)));
             }
             group.seen
                     .replicaSet()
@@ -140,6 +149,7 @@ final class MovePlan {
                         && sight.up().contains(move.from().node())
                         && !sight.disks().out().contains(move.from().dataDir());
         return reasonToLeave(move.to()).isPresent()
+                || sight.away().contains(move.to().node())
                 || isOverfull(group, move.to())
                 || (mayStay && (cameBack || move.reason() == Reason.DRAIN));
     }
@@ -254,7 +264,7 @@ final class MovePlan {
             return Optional.of(Reason.GONE);
         }
         if (sight.disks().lost().contains(replica.dataDir())
-                || (sight.away().contains(replica.node()) && isLocal())) {
+                || (sight.away().contains(replica.node()) && replacesAway)) {
             return Optional.of(Reason.AWAY);
         }
         return node.duty().state() == NodeDuty.State.DRAINING
@@ -265,10 +275,32 @@ final class MovePlan {
 
     /**
      * When many nodes are away it is the network or the power: copying everything to the few that
-     * are left would help nobody.
+     * are left would help nobody. A node counts only while it holds a replica that could be rebuilt
+     * elsewhere, so that an earlier loss does not block the next repair.
      */
     private boolean isLocal() {
-        return sight.away().size() <= Math.max(1, image.nodes().size() / 4);
+        int few = Math.max(1, image.nodes().size() / 4);
+        Set<String> away = sight.away();
+        if (away.size() <= few) {
+            return true;
+        }
+        Set<String> counted = new HashSet<>();
+        for (Weighed group : load.groups) {
+            for (Replica member : group.seen.replicaSet().replicas()) {
+                if (away.contains(member.node())
+                        && !counted.contains(member.node())
+                        && mayCopy(group.seen)
+                        && hasTarget(group, member)) {
+                    counted.add(member.node());
+                }
+            }
+        }
+        return counted.size() <= few;
+    }
+
+    private boolean hasTarget(Weighed group, Replica member) {
+        boolean isMoving = !group.replicas.contains(member);
+        return isMoving || new Departure(load, group, member).allowed().findAny().isPresent();
     }
 
     /**

@@ -103,15 +103,12 @@ public final class ReplicaPlacement {
         return choices;
     }
 
-    /**
-     * The members of the first meta group: five of five nodes or more, else three, {@code first}
-     * among them.
-     */
+    /** The members of the first meta group, {@code first} among them. */
     public static List<StorageNode> metaMembers(Collection<StorageNode> nodes, String first) {
-        return MetaPlan.completed(
+        return MetaRules.FIRST.completed(
                 nodes.stream().filter(node -> node.name().equals(first)).toList(),
                 nodes,
-                nodes.size() >= MetaPlan.LARGE ? MetaPlan.LARGE : MetaPlan.SMALL);
+                MetaRules.FIRST.size(nodes, Set.of()));
     }
 
     /** So many, or as many as find a place. */

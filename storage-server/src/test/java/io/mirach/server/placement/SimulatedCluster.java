@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.ClusterImage;
 import io.mirach.model.DataDir;
+import io.mirach.model.Layout;
 import io.mirach.model.NodeDuty;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
@@ -132,6 +133,21 @@ public final class SimulatedCluster {
                                                                 + scatter
                                                                         * (2 * random.nextDouble()
                                                                                 - 1)))));
+    }
+
+    /** Creates or changes a pool of four groups. */
+    public void setPool(String name, int replicas, Pool.Domain domain) {
+        log(
+                new LayoutCommand.SetPool(
+                        Layout.of(image()).pool(name),
+                        new Pool(
+                                name,
+                                Pool.DEFAULT_CLASS,
+                                replicas,
+                                domain,
+                                Optional.empty(),
+                                Optional.of(4),
+                                Optional.empty())));
     }
 
     public void drain(String node) {

@@ -10,6 +10,7 @@ import io.mirach.model.Replica;
 import io.mirach.model.StorageNode;
 import io.mirach.server.admin.pool.PoolSpace;
 import io.mirach.server.placement.ClusterSight;
+import io.mirach.server.placement.MetaRules;
 import io.mirach.server.placement.Prospect;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,9 +25,7 @@ record PlacementHealth(ClusterImage image, ClusterSight sight, Prospect prospect
     List<StatusView.Reason> reasons() {
         HealthReasons reasons = new HealthReasons();
         List<Prospect.Finding> stuck = new ArrayList<>(prospect.stuck());
-        if (metaGroupShrinks()) {
-            stuck.removeIf(each -> each.group().placementGroup().isEmpty());
-        }
+        judgeMetaGroup(reasons);
         Map<String, Integer> replicas = image.replicasByNode();
         for (StorageNode node : new TreeMap<>(image.nodes()).values()) {
             if (node.duty().state() == NodeDuty.State.DRAINING) {
@@ -72,15 +71,18 @@ record PlacementHealth(ClusterImage image, ClusterSight sight, Prospect prospect
         return reasons.sorted();
     }
 
-    /** Then its members on draining nodes need no other place. */
-    private boolean metaGroupShrinks() {
-        long staying =
-                image.nodes().values().stream()
-                        .filter(node -> node.duty().state() != NodeDuty.State.DRAINING)
-                        .count();
-        return sight.disks().atLevel4()
-                && staying >= Pool.DEFAULT_REPLICAS
-                && staying < image.metaReplicas().replicas().size();
+    private void judgeMetaGroup(HealthReasons reasons) {
+        List<String> unmet = MetaRules.unmet(image);
+        if (!unmet.isEmpty()) {
+            reasons.add(
+                    Health.WARN,
+                    "META_GROUP_AT_RISK",
+                    String.join("; ", unmet) + ", but the meta group could lose its quorum then",
+                    "mirach levelling show; if nothing is to move, add nodes to the smaller zones or racks",
+                    image.metaReplicas().replicas().stream()
+                            .map(member -> "member on " + member.node())
+                            .toList());
+        }
     }
 
     /** By {@link DiskHealth}. */

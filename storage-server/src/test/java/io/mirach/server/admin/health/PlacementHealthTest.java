@@ -144,4 +144,22 @@ class PlacementHealthTest {
         assertThat(advice(Layout.Levelling.PAUSED))
                 .contains("--placement-groups auto", "--class nvme", "levelling resume");
     }
+
+    @Test
+    void aMetaGroupThatCannotSurviveWhatAllPoolsDoIsReported() {
+        List.of("a", "a", "a", "b", "c").forEach(zone -> cluster.add(zone, "", "default", DISK));
+        cluster.form(Optional.of(1));
+        cluster.setPool("five", 5, Pool.Domain.NODE);
+        assertThat(health()).contains("META_GROUP_AT_RISK: pool five", "two nodes");
+        cluster.settle();
+        assertThat(health()).isEmpty();
+
+        cluster.setPool("default", 3, Pool.Domain.ZONE);
+        cluster.settle();
+        assertThat(health()).contains("META_GROUP_AT_RISK: pool default", "a zone");
+
+        cluster.add("b", "", "default", DISK);
+        cluster.settle();
+        assertThat(health()).isEmpty();
+    }
 }
