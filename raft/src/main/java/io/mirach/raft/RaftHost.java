@@ -136,6 +136,9 @@ public interface RaftHost extends AutoCloseable {
     /** For how long an entry has been applied, the longest of all groups; zero if none is. */
     Duration applyTime();
 
+    /** Has logs purged soon that exceed their {@link LogSpace}, idle ones too. Lists files. */
+    void shortenLogs();
+
     /**
      * Has a replica here lead only if no other can: when it misses a leader, it gives the others
      * the longest election timeout before it asks for votes. Not stored. Never blocks.

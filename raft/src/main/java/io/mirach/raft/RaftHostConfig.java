@@ -22,6 +22,7 @@ import java.util.UUID;
  * @param logRetentionBytes log kept per group for followers that lag
  * @param connections sets up those with peers
  * @param memory shared with the other hosts of the node
+ * @param space shared with all else on the disk
  */
 public record RaftHostConfig(
         UUID peerId,
@@ -37,14 +38,15 @@ public record RaftHostConfig(
         long checkpointBytes,
         long logRetentionBytes,
         PeerConnections connections,
-        RaftMemory memory) {
+        RaftMemory memory,
+        LogSpace space) {
     public RaftHostConfig {
         Objects.requireNonNull(peerId, "peerId");
         Objects.requireNonNull(storageDir, "storageDir");
         Objects.requireNonNull(address, "address");
     }
 
-    /** With the memory of this process. */
+    /** With the memory of this process, and no limit on disk space. */
     public RaftHostConfig(
             UUID peerId,
             Path storageDir,
@@ -73,7 +75,8 @@ public record RaftHostConfig(
                 checkpointBytes,
                 logRetentionBytes,
                 connections,
-                RaftMemory.OF_PROCESS);
+                RaftMemory.OF_PROCESS,
+                LogSpace.UNLIMITED);
     }
 
     /** The measured defaults. */

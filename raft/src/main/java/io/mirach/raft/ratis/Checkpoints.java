@@ -1,6 +1,7 @@
 package io.mirach.raft.ratis;
 
 import io.mirach.raft.LogPosition;
+import io.mirach.raft.LogSpace;
 import io.mirach.raft.RaftHostConfig;
 import io.mirach.raft.RaftMemory;
 import io.mirach.raft.ReplicatedLog.LogPin;
@@ -35,12 +36,13 @@ final class Checkpoints {
     private final ReplicaView view;
     private final Executor executor;
     private final long checkpointBytes;
-    private final long retentionBytes;
+    private final long maxRetentionBytes;
+    private final LogSpace space;
     private final RaftMemory memory;
     private final BiConsumer<String, Throwable> failed;
     private final Set<Pin> pins = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
-    // Done unless a checkpoint is asked for or under way. Replaced by the applying thread only.
+    // Done unless a checkpoint is asked for or under way. Replaced under this.
     private volatile CompletableFuture<Void> pending = CompletableFuture.completedFuture(null);
 
     /**
@@ -82,7 +84,8 @@ final class Checkpoints {
         this.view = view;
         this.executor = executor;
         this.checkpointBytes = config.checkpointBytes();
-        this.retentionBytes = config.logRetentionBytes();
+        this.maxRetentionBytes = config.logRetentionBytes();
+        this.space = config.space();
         this.memory = config.memory();
         this.failed = failed;
     }
@@ -90,12 +93,36 @@ final class Checkpoints {
     /** An entry was applied. Called by one thread. */
     void applied(long index) {
         if (leftoverBytes < 0) {
-            leftoverBytes = Math.max(0, view.logBytes() - retentionBytes);
+            leftoverBytes = Math.max(0, view.logBytes() - retentionBytes());
             countedFrom =
                     Math.min(index, view.log().getStartIndex() + memory.keptEntriesPerReplica());
         }
         if (isDue(stateMachine.bytesSinceCheckpoint() + leftoverBytes, index - countedFrom)
                 && pending.isDone()) {
+            start();
+        }
+    }
+
+    /**
+     * Takes a checkpoint if the log is far over its share, as after a pin, or since the disk has
+     * gained groups. An idle group would keep that log. Lists files.
+     */
+    void shortenLog() {
+        if (closed || leftoverBytes < 0) {
+            return;
+        }
+        long usual = 2 * (retentionBytes() + RecycledSegments.SEGMENT_BYTES);
+        if (view.logBytes() > Math.max(usual, pins.isEmpty() ? 0 : space.pinnedBytes())) {
+            start();
+        }
+    }
+
+    private long retentionBytes() {
+        return Math.min(maxRetentionBytes, space.shareBytes());
+    }
+
+    private synchronized void start() {
+        if (!closed && pending.isDone()) {
             pending = new CompletableFuture<>();
             try {
                 executor.execute(this::run);
@@ -106,7 +133,8 @@ final class Checkpoints {
     }
 
     private boolean isDue(long bytes, long entries) {
-        return bytes >= checkpointBytes || entries >= memory.keptEntriesPerReplica();
+        return bytes >= Math.min(checkpointBytes, space.shareBytes())
+                || entries >= memory.keptEntriesPerReplica();
     }
 
     /**
@@ -155,13 +183,17 @@ final class Checkpoints {
 
     private void purge(long durableIndex) throws IOException {
         List<LogRetention.Segment> segments = view.logSegments();
+        long retentionBytes = retentionBytes();
         long keptEntries = memory.keptEntriesPerReplica();
         long purgeIndex =
                 LogRetention.purgeIndex(
                         segments, durableIndex, retentionBytes, durableIndex - keptEntries);
         long logBytes = segments.stream().mapToLong(LogRetention.Segment::bytes).sum();
         for (Pin pin : pins) {
-            if (logBytes > Math.max(retentionBytes, pin.maxLogBytes.getAsLong())
+            if (logBytes
+                            > Math.max(
+                                    retentionBytes,
+                                    Math.min(space.pinnedBytes(), pin.maxLogBytes.getAsLong()))
                     || durableIndex - pin.index > MAX_PINNED * keptEntries) {
                 pins.remove(pin);
             } else {

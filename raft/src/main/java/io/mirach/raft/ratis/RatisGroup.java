@@ -149,6 +149,10 @@ final class RatisGroup<R> implements ReplicatedLog<R>, LeaseSubject, EntryStateM
         return checkpoints.pin(index, maxLogBytes);
     }
 
+    void shortenLog() {
+        checkpoints.shortenLog();
+    }
+
     @Override
     public LogPosition applied() {
         return stateMachine.applied();

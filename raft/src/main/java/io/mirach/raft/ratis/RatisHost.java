@@ -319,6 +319,11 @@ public final class RatisHost implements RaftHost {
     }
 
     @Override
+    public void shortenLogs() {
+        groups.all().forEach(RatisGroup::shortenLog);
+    }
+
+    @Override
     public Duration syncTime() {
         return SyncTimes.of(serverId()).recent();
     }

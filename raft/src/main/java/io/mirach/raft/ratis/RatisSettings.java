@@ -124,7 +124,8 @@ final class RatisSettings {
                 guard,
                 histories,
                 config.connections(),
-                config.memory());
+                config.memory(),
+                config.space());
     }
 
     private static TimeDuration time(Duration duration) {

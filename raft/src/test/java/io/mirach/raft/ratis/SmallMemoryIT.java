@@ -44,7 +44,8 @@ class SmallMemoryIT {
                 config.checkpointBytes(),
                 config.logRetentionBytes(),
                 config.connections(),
-                memories.computeIfAbsent(config.peerId(), id -> new RaftMemory(heapBytes, MIB)));
+                memories.computeIfAbsent(config.peerId(), id -> new RaftMemory(heapBytes, MIB)),
+                config.space());
     }
 
     /** Whoever leads. */

@@ -7,10 +7,9 @@ import java.util.UUID;
  * Answers {@link LeaseClaims}.
  *
  * @param groups that were confirmed
- * @param roomIsLow whether the data dir that was asked is short of room, so that nothing should be
- *     written in any of its groups
+ * @param gate of the data dir that was asked, for all its groups; WAIT only from level 5 on
  */
-public record LeaseConfirmations(Set<UUID> groups, boolean roomIsLow) {
+public record LeaseConfirmations(Set<UUID> groups, WriteGate gate) {
     public LeaseConfirmations {
         groups = Set.copyOf(groups);
     }

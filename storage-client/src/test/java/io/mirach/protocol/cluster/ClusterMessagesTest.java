@@ -249,14 +249,17 @@ public class ClusterMessagesTest {
                                 + "0000000000000004");
         assertThat(LeaseClaimsCodec.decodeClaims(body)).isEqualTo(claims);
 
-        for (boolean roomIsLow : List.of(false, true)) {
-            LeaseConfirmations confirmed =
-                    new LeaseConfirmations(Set.of(new UUID(0, 3)), roomIsLow);
+        for (WriteGate gate : WriteGate.values()) {
+            LeaseConfirmations confirmed = new LeaseConfirmations(Set.of(new UUID(0, 3)), gate);
             body = LeaseClaimsCodec.encode(confirmed, ALLOCATOR);
             assertThat(ByteBufUtil.hexDump(body))
                     .isEqualTo(
                             "02"
-                                    + (roomIsLow ? "01" : "00")
+                                    + switch (gate) {
+                                        case OPEN -> "00";
+                                        case FULL -> "01";
+                                        case WAIT -> "02";
+                                    }
                                     + "0001"
                                     + "00000000000000000000000000000003");
             assertThat(LeaseClaimsCodec.decodeConfirmations(body)).isEqualTo(confirmed);

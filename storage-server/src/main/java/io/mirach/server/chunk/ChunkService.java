@@ -10,6 +10,7 @@ import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.GroupOrder;
+import io.mirach.protocol.cluster.WriteGate;
 import io.mirach.protocol.data.BlockStatusReply;
 import io.mirach.protocol.data.BlockStatusReplyCodec;
 import io.mirach.protocol.data.BlockStatusRequest;
@@ -27,6 +28,8 @@ import io.mirach.raft.ReplicatedLog;
 import io.mirach.server.store.ChunkStore;
 import io.mirach.server.store.failure.DamagedBlockException;
 import io.mirach.server.store.failure.StoreException;
+import io.mirach.server.store.space.Claim;
+import io.mirach.server.store.space.FreeSpace;
 import io.mirach.server.transport.RequestHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -248,10 +251,19 @@ public final class ChunkService implements AutoCloseable {
                     ErrorCode.CHECKSUM_MISMATCH,
                     "a write to " + request.identity().volume() + " was damaged on its way");
         }
+        // What is logged here is written by every replica, so the fullest disk counts.
+        FreeSpace space = group.machine().store().freeSpace();
+        WriteGate gate = space.gate().orStricter(peerRoom.gate(group.machine().groupId()));
         // What was on its way when room got low is little, and its outcome has to be settled.
-        if (!request.unsettled() && isRoomLow(group)) {
+        if (gate == WriteGate.FULL && !request.unsettled()) {
             data.release();
             return CompletableFuture.failedFuture(noSpace());
+        }
+        if (gate == WriteGate.WAIT
+                || !space.grant(request.unsettled() ? Claim.ESSENTIAL : Claim.BULK, length)) {
+            data.release();
+            return failed(
+                    ErrorCode.BACK_PRESSURED, "a disk of " + group.id() + " is freeing space");
         }
         return group.dir()
                 .writes()
@@ -275,9 +287,10 @@ public final class ChunkService implements AutoCloseable {
                 .orElseGet(() -> group.propose(ChunkCommandCodec.encode(request, allocator), here));
     }
 
-    /** What is logged here is written by every replica, so the fullest disk counts. */
+    /** Whether a disk of the group is too full for merges that copy blocks. */
     boolean isRoomLow(ServedGroup group) {
-        return group.machine().store().isSpaceLow() || peerRoom.isLow(group.machine().groupId());
+        return group.machine().store().isSpaceLow()
+                || peerRoom.gate(group.machine().groupId()) == WriteGate.FULL;
     }
 
     private static MirachException noSpace() {

@@ -1,5 +1,6 @@
 package io.mirach.server.chunk;
 
+import io.mirach.protocol.cluster.WriteGate;
 import io.mirach.server.transport.LeaseChannel;
 import java.util.Map;
 import java.util.Set;
@@ -18,18 +19,20 @@ public final class PeerRoom implements LeaseChannel.RoomListener {
     // above the 100 ms between two answers, so that a lost one does not let writes through.
     private static final long FORGOTTEN_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+    private record Heard(WriteGate gate, long nanos) {}
+
     private final LongSupplier nanoTime;
 
     /** By group, the data dirs that are short of room, and when they last said so. Nearly empty. */
-    private final Map<UUID, Map<UUID, Long>> low = new ConcurrentHashMap<>();
+    private final Map<UUID, Map<UUID, Heard>> low = new ConcurrentHashMap<>();
 
     public PeerRoom(LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
     }
 
     @Override
-    public void heard(UUID dataDir, Set<UUID> groups, boolean roomIsLow) {
-        if (!roomIsLow && low.isEmpty()) {
+    public void heard(UUID dataDir, Set<UUID> groups, WriteGate gate) {
+        if (gate == WriteGate.OPEN && low.isEmpty()) {
             return;
         }
         long now = nanoTime.getAsLong();
@@ -37,9 +40,9 @@ public final class PeerRoom implements LeaseChannel.RoomListener {
             low.compute(
                     group,
                     (key, dirs) -> {
-                        Map<UUID, Long> after = dirs == null ? new ConcurrentHashMap<>() : dirs;
-                        if (roomIsLow) {
-                            after.put(dataDir, now);
+                        Map<UUID, Heard> after = dirs == null ? new ConcurrentHashMap<>() : dirs;
+                        if (gate != WriteGate.OPEN) {
+                            after.put(dataDir, new Heard(gate, now));
                         } else {
                             after.remove(dataDir);
                         }
@@ -48,13 +51,16 @@ public final class PeerRoom implements LeaseChannel.RoomListener {
         }
     }
 
-    /** Whether a voter of the group that was heard lately is short of room. */
-    boolean isLow(UUID group) {
-        Map<UUID, Long> dirs = low.get(group);
+    /** The strictest gate of the group's voters that were heard lately. */
+    WriteGate gate(UUID group) {
+        Map<UUID, Heard> dirs = low.get(group);
         if (dirs == null) {
-            return false;
+            return WriteGate.OPEN;
         }
         long now = nanoTime.getAsLong();
-        return dirs.values().stream().anyMatch(heard -> now - heard < FORGOTTEN_NANOS);
+        return dirs.values().stream()
+                .filter(heard -> now - heard.nanos < FORGOTTEN_NANOS)
+                .map(Heard::gate)
+                .reduce(WriteGate.OPEN, WriteGate::orStricter);
     }
 }

@@ -5,7 +5,8 @@ import io.mirach.raft.LogPosition;
 import io.mirach.server.chunk.ChunkStateMachine;
 import io.mirach.server.maintenance.BackfillMessages.RoundOpened;
 import io.mirach.server.store.copy.CopyReceiver;
-import io.mirach.server.store.space.Room;
+import io.mirach.server.store.space.Claim;
+import io.mirach.server.store.space.FreeSpace;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.util.Optional;
@@ -72,7 +73,10 @@ record CopyInPlace(
             throw BackfillJob.notYet("its disk is 90 % full");
         }
         // A small round goes on: it may bring the deletions that free the disk.
-        if (job.dir.stores().room() == Room.LOW && leftBytes > space.freeBytes() / 4) {
+        FreeSpace free = job.dir.stores().freeSpace();
+        Claim claim = leftBytes <= PAGES_IN_FLIGHT * PAGE_BYTES ? Claim.ESSENTIAL : Claim.BULK;
+        if ((free.isLow() && leftBytes > space.freeBytes() / 4)
+                || !free.grant(claim, Math.min(leftBytes, PAGE_BYTES))) {
             throw BackfillJob.notYet("its disk is full");
         }
     }

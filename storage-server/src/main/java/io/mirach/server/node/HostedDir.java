@@ -1,6 +1,7 @@
 package io.mirach.server.node;
 
 import io.mirach.model.ClusterLevel;
+import io.mirach.protocol.cluster.WriteGate;
 import io.mirach.raft.BackfillListener;
 import io.mirach.raft.CommandTimes;
 import io.mirach.raft.LogPosition;
@@ -22,9 +23,9 @@ import io.mirach.server.metadata.MetadataStateMachine;
 import io.mirach.server.store.ChunkStores;
 import io.mirach.server.store.MetaStore;
 import io.mirach.server.store.StoreMemory;
-import io.mirach.server.store.copy.ChangeJournal;
 import io.mirach.server.store.copy.StateExport;
 import io.mirach.server.store.failure.StoreException;
+import io.mirach.server.store.space.Claim;
 import io.mirach.server.store.space.Room;
 import java.io.File;
 import java.io.IOException;
@@ -41,6 +42,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,10 +50,6 @@ import org.slf4j.LoggerFactory;
 /** One data dir at work: its stores, its Raft host and the state machines between. Thread-safe. */
 final class HostedDir implements Backfills.Dir, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HostedDir.class);
-    // The log kept for followers that lag: this share of the disk over all groups of the dir.
-    private static final int RETENTION_SHARE = 20;
-    private static final int GROUPS_EXPECTED = 8;
-    private static final long MIN_RETENTION_BYTES = 16L << 20;
 
     /** What all data dirs of a node share. */
     record Surroundings(
@@ -76,6 +74,7 @@ final class HostedDir implements Backfills.Dir, AutoCloseable {
     private final Path raftPath;
     private final UUID id;
     private final UUID metaGroupId;
+    private final IntSupplier level;
     private final ChunkStores stores;
     private final Surroundings around;
     private final CommandTimes times;
@@ -96,17 +95,23 @@ final class HostedDir implements Backfills.Dir, AutoCloseable {
         this.metaGroupId = identity.metaGroupId();
         this.around = around;
         this.times = around.timesOfDir().apply(path.toString());
+        long capacityBytes = Files.getFileStore(path).getTotalSpace();
         this.stores = ChunkStores.open(dir.storePath(), around.memory(), disk::fail);
+        this.level = () -> dir.identity().orElse(identity).level();
+        DiskShares shares =
+                new DiskShares(
+                        stores.freeSpace(),
+                        capacityBytes,
+                        machines.keySet(),
+                        metaGroupId,
+                        around.config().replication().logBytes());
         stores.keepJournals(
-                () ->
-                        dir.identity().orElse(identity).level() >= ClusterLevel.CHECKS_AT_APPLY
-                                ? ChangeJournal.MAX_BYTES
-                                : 0);
+                () -> level.getAsInt() >= ClusterLevel.CHECKS_AT_APPLY ? shares.journalBytes() : 0);
         this.diskTime = new DiskTime(System::nanoTime);
         try {
             this.host =
                     RatisHost.start(
-                            raftConfig(dir, raftAddress, around),
+                            raftConfig(dir, raftAddress, around, shares),
                             new Machines(),
                             around.leaseChannel(),
                             disk::fail,
@@ -138,6 +143,14 @@ final class HostedDir implements Backfills.Dir, AutoCloseable {
             throw e;
         }
         around.backfills().watch(this);
+        stores.freeSpace().whileShort(this::shortenLogs);
+    }
+
+    private void shortenLogs() {
+        // That takes checkpoints, whose flushes must fit.
+        if (stores.freeSpace().grant(Claim.BULK, 0)) {
+            host.shortenLogs();
+        }
     }
 
     /** Opens everything that lies in the dir. Blocks. */
@@ -145,18 +158,15 @@ final class HostedDir implements Backfills.Dir, AutoCloseable {
         return new HostedDir(disk, raftAddress, around);
     }
 
-    private static RaftHostConfig raftConfig(NodeDir dir, String raftAddress, Surroundings around)
-            throws IOException {
+    private static RaftHostConfig raftConfig(
+            NodeDir dir, String raftAddress, Surroundings around, DiskShares shares) {
         NodeConfig config = around.config();
         UUID peer = dir.identity().orElseThrow().dirId();
         RaftHostConfig defaults = RaftHostConfig.defaults(peer, dir.raftPath(), raftAddress);
-        long capacityBytes = Files.getFileStore(dir.path()).getTotalSpace();
-        long share = capacityBytes / RETENTION_SHARE / GROUPS_EXPECTED;
         long retentionBytes =
                 config.replication().logBytes() > 0
                         ? config.replication().logBytes()
-                        : Math.max(
-                                MIN_RETENTION_BYTES, Math.min(defaults.logRetentionBytes(), share));
+                        : defaults.logRetentionBytes();
         return new RaftHostConfig(
                 peer,
                 defaults.storageDir(),
@@ -171,7 +181,9 @@ final class HostedDir implements Backfills.Dir, AutoCloseable {
                 // The log is purged with a checkpoint: it should not outgrow what is kept by much.
                 Math.min(defaults.checkpointBytes(), retentionBytes),
                 retentionBytes,
-                around.peers());
+                around.peers(),
+                defaults.memory(),
+                shares);
     }
 
     private final class Machines implements RaftHost.StateMachines {
@@ -281,6 +293,14 @@ final class HostedDir implements Backfills.Dir, AutoCloseable {
     /** How much room there is on the disk; never blocks. */
     Room room() {
         return stores.room();
+    }
+
+    /** What its leaders are told; never blocks. */
+    WriteGate gate() {
+        if (level.getAsInt() >= ClusterLevel.WRITES_WAIT) {
+            return stores.freeSpace().gate();
+        }
+        return isSpaceLow() ? WriteGate.FULL : WriteGate.OPEN;
     }
 
     // ---- Backfills.Dir ----

@@ -9,6 +9,7 @@ import io.mirach.model.Replica;
 import io.mirach.model.StorageNode;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.cluster.WriteGate;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.Members;
 import io.mirach.raft.Peer;
@@ -25,7 +26,6 @@ import io.mirach.server.cluster.NodeHeartbeat;
 import io.mirach.server.maintenance.NodeRepairs;
 import io.mirach.server.maintenance.Repairs;
 import io.mirach.server.metadata.MetaReply;
-import io.mirach.server.store.space.Room;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -104,10 +104,10 @@ public final class HostedGroups {
         }
     }
 
-    /** The room on a data dir's disk; none is low that this node does not have. Never blocks. */
-    Room room(UUID dataDir) {
+    /** What a data dir tells its leaders; open if this node does not have it. Never blocks. */
+    WriteGate gate(UUID dataDir) {
         HostedDir dir = dirs.get(dataDir);
-        return dir == null ? Room.AMPLE : dir.room();
+        return dir == null ? WriteGate.OPEN : dir.gate();
     }
 
     /**

@@ -14,7 +14,6 @@ import io.mirach.server.maintenance.NodeRepairs;
 import io.mirach.server.maintenance.Repairs;
 import io.mirach.server.metadata.MetadataStateMachine;
 import io.mirach.server.store.StoreMemory;
-import io.mirach.server.store.space.Room;
 import io.mirach.server.telemetry.NodeMetrics;
 import io.mirach.server.transport.LeaseChannel;
 import io.mirach.server.transport.RequestHandler;
@@ -158,10 +157,7 @@ final class ReplicaServices {
 
     Map<Opcode, RequestHandler> leaseHandlers() {
         HostedGroups hosted = groups.orElseThrow();
-        return LeaseChannel.handlers(
-                this::readLease,
-                dataDir -> hosted.room(dataDir) == Room.LOW,
-                ByteBufAllocator.DEFAULT);
+        return LeaseChannel.handlers(this::readLease, hosted::gate, ByteBufAllocator.DEFAULT);
     }
 
     private Repairs repairsOf(UUID dataDir) {

@@ -40,13 +40,13 @@ import io.mirach.server.store.read.StoredBlock;
 import io.mirach.server.store.read.StoredTables;
 import io.mirach.server.store.rocks.ColumnFamily;
 import io.mirach.server.store.rocks.GroupPosition;
+import io.mirach.server.store.segment.DiskCleaner;
 import io.mirach.server.store.segment.KeptSegments;
 import io.mirach.server.store.segment.LoggedStripes;
 import io.mirach.server.store.segment.SegmentCleaner;
 import io.mirach.server.store.segment.SegmentFiles;
 import io.mirach.server.store.segment.StripeRecords;
 import io.mirach.server.store.space.FreeSpace;
-import io.mirach.server.store.space.SpaceReclaimer;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
@@ -102,14 +102,13 @@ public final class ChunkStore implements AutoCloseable {
             ColumnFamily family,
             SegmentFiles files,
             StripeRecords stripeRecords,
-            SpaceReclaimer reclaimer,
-            FreeSpace freeSpace,
+            DiskCleaner disk,
             StoreMemory memory,
             LongSupplier journalBytes) {
         this.memory = memory;
         this.journalBytes = journalBytes;
         this.family = family;
-        this.freeSpace = freeSpace;
+        this.freeSpace = disk.freeSpace();
         this.garbage = new GarbageCollection(family, freeSpace);
         this.position =
                 new GroupPosition(
@@ -120,8 +119,7 @@ public final class ChunkStore implements AutoCloseable {
         RecordVersion version = new RecordVersion();
         this.stripes = new LoggedStripes(family, stripeRecords, version, segments.liveBlocks());
         var moves = new CleanerMoves(this, family, segments);
-        this.cleaner =
-                new SegmentCleaner(family, files, segments, stripes, moves, reclaimer, freeSpace);
+        this.cleaner = new SegmentCleaner(family, files, segments, stripes, moves, disk);
         var journal = new ChangeJournal(family, position.applied().index(), journalBytes);
         this.inPlace = new InPlaceCopy(this, family, position, segments, cleaner, journal);
         this.records = new RecordReader(family);
@@ -133,7 +131,7 @@ public final class ChunkStore implements AutoCloseable {
         // The batch uses it only while the column family is open.
         ColumnFamilyHandle handle = family.call("begin", (db, open) -> open);
         this.batch = new ChunkBatch(this, stripes, cached, extents, version, journal, handle);
-        this.deleted = new DeletedBlocks(family, reclaimer, freeSpace, garbage, cleaner);
+        this.deleted = new DeletedBlocks(family, disk.reclaimer(), freeSpace, garbage, cleaner);
         memory.storeOpened();
         family.beforeClose(memory::storeClosed);
     }
@@ -173,6 +171,11 @@ public final class ChunkStore implements AutoCloseable {
 
     GarbageCollection.Effort garbageEffort() {
         return garbage.effort();
+    }
+
+    /** Of the disk, which all groups of the data dir share. */
+    public FreeSpace freeSpace() {
+        return freeSpace;
     }
 
     /** Whether the disk is nearly full, so that writes are to be refused; never blocks. */

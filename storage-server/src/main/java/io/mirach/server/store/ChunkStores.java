@@ -4,13 +4,13 @@ import io.mirach.raft.LogPosition;
 import io.mirach.server.store.copy.StateImport;
 import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.failure.StoreFailureListener;
-import io.mirach.server.store.format.ChunkKeys;
+import io.mirach.server.store.read.RecordReader;
 import io.mirach.server.store.rocks.BackgroundFailures;
 import io.mirach.server.store.rocks.BackgroundRate;
 import io.mirach.server.store.rocks.ColumnFamily;
 import io.mirach.server.store.rocks.FamilyNames;
-import io.mirach.server.store.rocks.RecordScan;
 import io.mirach.server.store.rocks.UnreadableFamilies;
+import io.mirach.server.store.segment.DiskCleaner;
 import io.mirach.server.store.segment.SegmentFiles;
 import io.mirach.server.store.segment.StripeRecords;
 import io.mirach.server.store.space.FreeSpace;
@@ -33,11 +33,8 @@ import java.util.function.LongSupplier;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.FlushOptions;
-import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
-import org.rocksdb.RocksIterator;
-import org.rocksdb.Slice;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
@@ -57,6 +54,7 @@ public final class ChunkStores implements AutoCloseable {
     private final RocksDB db;
     private final StoreOptions options;
     private final SpaceReclaimer reclaimer;
+    private final DiskCleaner cleaner;
     private final FreeSpace freeSpace;
     private final BackgroundRate rate;
     private final SegmentFiles segments;
@@ -115,6 +113,7 @@ public final class ChunkStores implements AutoCloseable {
                 new SegmentFiles(
                         dir.resolve(SEGMENTS), () -> memory.segmentFilesBeside(rocksFiles));
         this.reclaimer = new SpaceReclaimer(dir);
+        this.cleaner = new DiskCleaner(reclaimer, freeSpace, System::currentTimeMillis);
         try {
             dropLeftovers(names);
         } catch (IOException | RuntimeException e) {
@@ -176,7 +175,7 @@ public final class ChunkStores implements AutoCloseable {
 
     /**
      * Sets the size of the change journals of stores that are opened from now on. While it is 0,
-     * none is begun, and each entry asks again: it must not block.
+     * none is begun. Each entry asks again, so it must not block.
      */
     public void keepJournals(LongSupplier maxBytes) {
         journalBytes = maxBytes;
@@ -185,6 +184,10 @@ public final class ChunkStores implements AutoCloseable {
     /** How much room there is on the disk; never blocks. */
     public Room room() {
         return freeSpace.room();
+    }
+
+    public FreeSpace freeSpace() {
+        return freeSpace;
     }
 
     /** The placement groups that have state here. */
@@ -207,30 +210,15 @@ public final class ChunkStores implements AutoCloseable {
     public synchronized ChunkStore chunkStore(UUID groupId) {
         ColumnFamily family = open(CHUNK_PREFIX + families.current(groupId).name());
         try {
-            if (hasOldRuns(family)) {
+            if (new RecordReader(family).hasOldRuns()) {
                 throw new StoreException(
                         dir + " has large writes that only an unreleased build can read");
             }
-            return new ChunkStore(
-                    family, segments, stripeRecords, reclaimer, freeSpace, memory, journalBytes);
+            return new ChunkStore(family, segments, stripeRecords, cleaner, memory, journalBytes);
         } catch (RuntimeException e) {
             family.close();
             throw e;
         }
-    }
-
-    private static boolean hasOldRuns(ColumnFamily family) {
-        return family.call(
-                "scan",
-                (openDb, handle) -> {
-                    try (Slice end = RecordScan.end();
-                            ReadOptions options = new ReadOptions().setIterateUpperBound(end);
-                            RocksIterator iterator = openDb.newIterator(handle, options)) {
-                        iterator.seek(ChunkKeys.first(ChunkKeys.OLD_LOGGED_RUN));
-                        iterator.status();
-                        return RecordScan.isAt(iterator, ChunkKeys.OLD_LOGGED_RUN);
-                    }
-                });
     }
 
     /**

@@ -1,7 +1,10 @@
 package io.mirach.server.store;
 
 import io.mirach.model.Block;
+import io.mirach.model.LayerId;
 import io.mirach.server.store.failure.StoreException;
+import io.mirach.server.store.format.ChunkKeys;
+import io.mirach.server.store.format.LayerRecord;
 import io.mirach.server.store.format.LoggedBlock;
 import io.mirach.server.store.rocks.ColumnFamily;
 import io.mirach.server.store.segment.CopiedSegment;
@@ -11,8 +14,8 @@ import io.mirach.server.store.segment.PlacedRead;
 import io.mirach.server.store.segment.SegmentCleaner;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
@@ -25,8 +28,6 @@ record CleanerMoves(ChunkStore store, ColumnFamily family, KeptSegments segments
         implements SegmentCleaner.Mover {
     // A sync of the log waits behind the write of so many, and an entry behind their batch.
     private static final int BLOCKS_AT_ONCE = 128;
-    private static final Comparator<PlacedBlock> IN_VOLUME_ORDER =
-            Comparator.comparing(PlacedBlock::layer).thenComparingLong(PlacedBlock::block);
 
     @Override
     public void move(List<PlacedBlock> blocks) {
@@ -60,7 +61,7 @@ record CleanerMoves(ChunkStore store, ColumnFamily family, KeptSegments segments
     private static List<List<PlacedBlock>> inParts(List<PlacedBlock> blocks) {
         List<List<PlacedBlock>> parts = new ArrayList<>();
         List<PlacedBlock> part = List.of();
-        for (PlacedBlock each : blocks.stream().sorted(IN_VOLUME_ORDER).toList()) {
+        for (PlacedBlock each : blocks) {
             if (part.size() % BLOCKS_AT_ONCE == 0) {
                 part = new ArrayList<>();
                 parts.add(part);
@@ -109,6 +110,12 @@ record CleanerMoves(ChunkStore store, ColumnFamily family, KeptSegments segments
             }
             batch.commitRepair();
         }
+    }
+
+    @Override
+    public boolean isSealed(LayerId layer) {
+        byte[] record = family.call("get", (db, handle) -> db.get(handle, ChunkKeys.layer(layer)));
+        return record != null && LayerRecord.decode(layer, Unpooled.wrappedBuffer(record)).sealed();
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.LeaseClaims;
 import io.mirach.protocol.cluster.LeaseClaimsCodec;
 import io.mirach.protocol.cluster.LeaseConfirmations;
+import io.mirach.protocol.cluster.WriteGate;
 import io.mirach.raft.ReadLease;
 import io.mirach.raft.ReadLease.Claim;
 import io.mirach.raft.ReadLease.Question;
@@ -21,7 +22,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -38,7 +38,7 @@ public final class LeaseChannel implements ReadLease.Channel {
          *
          * @param groups in which this node claims to lead it
          */
-        void heard(UUID dataDir, Set<UUID> groups, boolean roomIsLow);
+        void heard(UUID dataDir, Set<UUID> groups, WriteGate gate);
     }
 
     // Longer than any lease: an answer that comes later renews nothing.
@@ -82,7 +82,7 @@ public final class LeaseChannel implements ReadLease.Channel {
                 .thenApply(
                         reply -> {
                             LeaseConfirmations answer = LeaseClaimsCodec.decodeConfirmations(reply);
-                            roomListener.heard(to, groups(claims), answer.roomIsLow());
+                            roomListener.heard(to, groups(claims), answer.gate());
                             return answer.groups();
                         });
     }
@@ -102,15 +102,15 @@ public final class LeaseChannel implements ReadLease.Channel {
      * Answers claims of other nodes.
      *
      * @param leaseOfDataDir the leases of a data dir of this node; without one nothing is confirmed
-     * @param roomIsLow whether a data dir of this node is short of room
+     * @param gates of the data dirs of this node
      */
     public static Map<Opcode, RequestHandler> handlers(
             Function<UUID, Optional<ReadLease>> leaseOfDataDir,
-            Predicate<UUID> roomIsLow,
+            Function<UUID, WriteGate> gates,
             ByteBufAllocator allocator) {
         Map<Opcode, RequestHandler> handlers = new EnumMap<>(Opcode.class);
         for (Question question : Question.values()) {
-            handlers.put(opcode(question), handler(question, leaseOfDataDir, roomIsLow, allocator));
+            handlers.put(opcode(question), handler(question, leaseOfDataDir, gates, allocator));
         }
         return handlers;
     }
@@ -118,7 +118,7 @@ public final class LeaseChannel implements ReadLease.Channel {
     private static RequestHandler handler(
             Question question,
             Function<UUID, Optional<ReadLease>> leaseOfDataDir,
-            Predicate<UUID> roomIsLow,
+            Function<UUID, WriteGate> gates,
             ByteBufAllocator allocator) {
         return (caller, body) -> {
             LeaseClaims message = LeaseClaimsCodec.decodeClaims(body);
@@ -133,7 +133,7 @@ public final class LeaseChannel implements ReadLease.Channel {
                             .orElse(Set.of());
             return CompletableFuture.completedFuture(
                     LeaseClaimsCodec.encode(
-                            new LeaseConfirmations(confirmed, roomIsLow.test(message.to())),
+                            new LeaseConfirmations(confirmed, gates.apply(message.to())),
                             allocator));
         };
     }

@@ -26,6 +26,7 @@ import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.GroupOrder;
+import io.mirach.protocol.cluster.WriteGate;
 import io.mirach.protocol.data.BlockStatusReply;
 import io.mirach.protocol.data.BlockStatusReplyCodec;
 import io.mirach.protocol.data.BlockStatusRequestCodec;
@@ -218,21 +219,41 @@ class ChunkServiceTest {
     void fullDiskOfAFollowerStopsWritesUntilItHasRoomAgainOrIsSilent() {
         UUID follower = new UUID(3, 3);
         UUID another = new UUID(4, 4);
-        served.peerRoom.heard(follower, Set.of(new UUID(1, 1)), true);
+        served.peerRoom.heard(follower, Set.of(new UUID(1, 1)), WriteGate.FULL);
         await(service.write(anyWrite(1)));
-        served.peerRoom.heard(follower, Set.of(Replica.GROUP, new UUID(1, 1)), true);
-        served.peerRoom.heard(another, Set.of(Replica.GROUP), false);
+        served.peerRoom.heard(follower, Set.of(Replica.GROUP, new UUID(1, 1)), WriteGate.FULL);
+        served.peerRoom.heard(another, Set.of(Replica.GROUP), WriteGate.OPEN);
         assertThat(failure(service.write(anyWrite(2)))).isEqualTo(ErrorCode.NO_SPACE);
         await(service.zero(new ZeroRequest(PG, Commands.identity(0, 2), 0, 4096)));
         await(service.order(admit(2, EPOCH)));
-        served.peerRoom.heard(follower, Set.of(Replica.GROUP), false);
+        served.peerRoom.heard(follower, Set.of(Replica.GROUP), WriteGate.OPEN);
         await(service.write(anyWrite(3)));
 
-        served.peerRoom.heard(follower, Set.of(Replica.GROUP), true);
+        served.peerRoom.heard(follower, Set.of(Replica.GROUP), WriteGate.FULL);
         nowNanos += TimeUnit.SECONDS.toNanos(5) - 1;
         assertThat(failure(service.write(anyWrite(4)))).isEqualTo(ErrorCode.NO_SPACE);
         nowNanos++;
         await(service.write(anyWrite(4)));
+    }
+
+    @Test
+    void writesWaitWhileAFollowerFreesSpace() {
+        UUID follower = new UUID(3, 3);
+        served.peerRoom.heard(follower, Set.of(Replica.GROUP), WriteGate.WAIT);
+        WriteRequest write = anyWrite(1);
+        assertThat(failure(service.write(write))).isEqualTo(ErrorCode.BACK_PRESSURED);
+        assertThat(write.data().refCnt()).isZero();
+        await(service.zero(new ZeroRequest(PG, Commands.identity(0, 2), 0, 4096)));
+        served.peerRoom.heard(follower, Set.of(Replica.GROUP), WriteGate.OPEN);
+        await(service.write(anyWrite(1)));
+    }
+
+    @Test
+    void anUnsettledWriteDoesNotGetTheLastBytesOfADisk() {
+        replica.usableBytes.set(1 << 20);
+        Awaitility.await().until(replica.machine.store()::isSpaceLow);
+        assertThat(failure(service.write(unsettled(anyWrite(1)))))
+                .isEqualTo(ErrorCode.BACK_PRESSURED);
     }
 
     @Test

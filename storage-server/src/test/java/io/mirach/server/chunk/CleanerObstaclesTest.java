@@ -114,9 +114,9 @@ class CleanerObstaclesTest {
         try {
             machine.opened(List.of());
             Path log = Files.createDirectories(folder.resolve("next/group/current"));
-            machine.apply(
-                    new LogPosition(2, 1),
-                    List.of(Commands.admit(Commands.VOLUME, 2, Commands.EPOCH)));
+            ByteBuf admission = Commands.admit(Commands.VOLUME, 2, Commands.EPOCH);
+            machine.apply(new LogPosition(2, 1), List.of(admission));
+            admission.release();
             LogSegment third = new Remembered(new NamedSegment(log, 3));
             NamedSegment second = new NamedSegment(log, 2);
             LogSegment recycling =

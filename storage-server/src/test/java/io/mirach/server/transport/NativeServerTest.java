@@ -14,6 +14,7 @@ import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.Hello;
+import io.mirach.protocol.cluster.WriteGate;
 import io.mirach.raft.LoopbackPorts;
 import io.mirach.raft.ReadLease;
 import io.mirach.raft.ReadLease.Question;
@@ -467,7 +468,7 @@ class NativeServerTest {
         Map<Opcode, RequestHandler> handlers =
                 LeaseChannel.handlers(
                         dir -> dir.equals(mine) ? Optional.of(lease) : Optional.empty(),
-                        mine::equals,
+                        dir -> dir.equals(mine) ? WriteGate.FULL : WriteGate.OPEN,
                         UnpooledByteBufAllocator.DEFAULT);
         server =
                 NativeServer.start(
@@ -485,8 +486,7 @@ class NativeServerTest {
                                 dir.equals(other)
                                         ? Optional.empty()
                                         : Optional.of(server.address().toString()),
-                        (dir, groups, roomIsLow) ->
-                                room.add(dir + " " + groups.size() + " " + roomIsLow),
+                        (dir, groups, gate) -> room.add(dir + " " + groups.size() + " " + gate),
                         UnpooledByteBufAllocator.DEFAULT);
         var claims = List.of(new ReadLease.Claim(group, 3), new ReadLease.Claim(other, 4));
         assertThat(channel.ask(other, mine, Question.CURRENT, claims).join())
@@ -494,7 +494,7 @@ class NativeServerTest {
         assertThat(seen).isEqualTo(claims);
         assertThat(channel.ask(mine, group, Question.CURRENT, claims).join()).isEmpty();
         assertThat(channel.ask(mine, other, Question.CURRENT, claims)).isCompletedExceptionally();
-        assertThat(room).containsExactly(mine + " 2 true", group + " 2 false");
+        assertThat(room).containsExactly(mine + " 2 FULL", group + " 2 OPEN");
         assertThat(channel.ask(other, mine, Question.GIVEN_UP, claims).join()).containsOnly(other);
     }
 }

@@ -54,6 +54,10 @@ final class PeerServer {
     private static final long IDLE_SECONDS = 10;
     // Requests of one connection that wait for those threads; beyond it nothing more is read.
     private static final int MAX_WAITING = 256;
+    // A follower that keeps up may be so far behind the quorum.
+    private static final int RECENT_ENTRIES = 16;
+    // A smaller entry holds no whole block, and may free many.
+    private static final int BULKY_BYTES = 4096;
 
     private final RaftServer server;
     private final PeerSettings settings;
@@ -278,6 +282,14 @@ final class PeerServer {
                     throw new IOException(
                             "no memory for entries until the disk has written others");
                 }
+                if (request.getEntriesCount() > 0
+                        && !settings.space()
+                                .grant(
+                                        group.getUuid(),
+                                        request.getSerializedSize(),
+                                        isBacklog(request))) {
+                    throw new IOException("no disk space for entries until some is freed");
+                }
                 if (hasMembers(request)) {
                     ListenerTimer.end(division);
                 }
@@ -423,6 +435,12 @@ final class PeerServer {
         } catch (IOException e) {
             return false; // No such group, or one that is only just being opened.
         }
+    }
+
+    private static boolean isBacklog(AppendEntriesRequestProto request) {
+        return request.getLeaderCommit() - request.getEntries(0).getIndex() >= RECENT_ENTRIES
+                && request.getEntriesList().stream()
+                        .anyMatch(entry -> entry.getSerializedSize() >= BULKY_BYTES);
     }
 
     private static boolean hasMembers(AppendEntriesRequestProto request) {

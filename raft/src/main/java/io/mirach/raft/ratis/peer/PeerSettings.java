@@ -1,5 +1,6 @@
 package io.mirach.raft.ratis.peer;
 
+import io.mirach.raft.LogSpace;
 import io.mirach.raft.PeerConnections;
 import io.mirach.raft.RaftHostConfig;
 import io.mirach.raft.RaftMemory;
@@ -23,4 +24,5 @@ public record PeerSettings(
         VoteGuard guard,
         History.Source histories,
         PeerConnections connections,
-        RaftMemory memory) {}
+        RaftMemory memory,
+        LogSpace space) {}

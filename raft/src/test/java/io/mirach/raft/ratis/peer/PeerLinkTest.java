@@ -2,6 +2,7 @@ package io.mirach.raft.ratis.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mirach.raft.LogSpace;
 import io.mirach.raft.PeerConnections;
 import io.mirach.raft.RaftMemory;
 import io.netty.bootstrap.Bootstrap;
@@ -38,7 +39,8 @@ class PeerLinkTest {
                         null,
                         null,
                         PeerConnections.PLAIN,
-                        memory);
+                        memory,
+                        LogSpace.UNLIMITED);
         PeerLink link =
                 new PeerLink(
                         settings,

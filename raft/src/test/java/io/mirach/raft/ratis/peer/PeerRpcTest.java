@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.mirach.raft.LogSpace;
 import io.mirach.raft.LoopbackPorts;
 import io.mirach.raft.PeerConnections;
 import io.mirach.raft.RaftMemory;
@@ -107,7 +108,8 @@ class PeerRpcTest {
                                         }),
                                 new HistoryOf(id),
                                 PeerConnections.PLAIN,
-                                RaftMemory.OF_PROCESS));
+                                RaftMemory.OF_PROCESS,
+                                LogSpace.UNLIMITED));
         open.add(rpc);
         rpc.start();
         return rpc;

@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * Confined to who holds the batch.
  */
 public final class ChangeJournal {
-    /** Beyond this size the oldest part is deleted. */
+    /** No journal's share of a disk is larger. Beyond its share the oldest part is deleted. */
     public static final long MAX_BYTES = 256L << 20;
 
     private static final Logger LOG = LoggerFactory.getLogger(ChangeJournal.class);
@@ -105,9 +105,7 @@ public final class ChangeJournal {
 
     /** The entry under way takes effect. */
     public void commit(long index) {
-        if (maxBytes == 0) {
-            maxBytes = allowedBytes.getAsLong();
-        }
+        maxBytes = allowedBytes.getAsLong();
         if (maxBytes == 0 && endOffset == 0) {
             lastIndex = index;
             return;

@@ -17,6 +17,12 @@ final class Linux {
     private static final boolean IS_ARM = Platform.ARCH.equals("aarch64");
     private static final int O_CLOEXEC = 0x80000;
     private static final int O_DIRECT = IS_ARM ? 0x10000 : 0x4000;
+    private static final int O_WRONLY = 1;
+    private static final long AT_FDCWD = -100;
+    private static final long AT_SYMLINK_NOFOLLOW = 0x100;
+    private static final int STATX_BLOCKS = 0x400;
+    private static final long STATX = IS_ARM ? 291 : 332;
+    private static final long FALLOCATE = IS_ARM ? 47 : 285;
     private static final long IO_SETUP = IS_ARM ? 0 : 206;
     private static final long IO_GETEVENTS = IS_ARM ? 4 : 208;
     private static final long IO_SUBMIT = IS_ARM ? 2 : 209;
@@ -47,12 +53,32 @@ final class Linux {
 
     private static native long syscall(long number, long a, long b, long c, long d, long e);
 
+    private static native long syscall(long number, long a, String b, long c, long d, long[] e);
+
     private static long orError(long result) {
         return result < 0 ? -Native.getLastError() : result;
     }
 
     static int openDirect(String path) {
         return (int) orError(open(path, O_DIRECT | O_CLOEXEC));
+    }
+
+    static long allocatedBytes(String path) {
+        // A struct statx. Its seventh word counts units of 512 bytes.
+        long[] status = new long[32];
+        long result =
+                orError(syscall(STATX, AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, STATX_BLOCKS, status));
+        return result < 0 ? result : status[6] * 512;
+    }
+
+    static long fallocate(String path, int mode, long offsetBytes, long bytes) {
+        int descriptor = (int) orError(open(path, O_WRONLY | O_CLOEXEC));
+        if (descriptor < 0) {
+            return descriptor;
+        }
+        long result = orError(syscall(FALLOCATE, descriptor, mode, offsetBytes, bytes, 0));
+        close(descriptor);
+        return result;
     }
 
     static long ioSetup(int requests, long contextAddress) {

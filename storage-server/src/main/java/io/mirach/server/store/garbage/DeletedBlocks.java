@@ -32,6 +32,8 @@ import org.rocksdb.WriteBatch;
 public final class DeletedBlocks implements AutoCloseable {
     // A flush takes what was in memory, and a little for keys and RocksDB's own records.
     private static final long FLUSH_SLACK_BYTES = 4 << 20;
+    // What RocksDB compacts at once, at most: 25 tables.
+    private static final long RANGE_COMPACTION_BYTES = 200 << 20;
     // What merging must have deleted: compacting reads all keys of the layers.
     private static final long MUCH_MERGED_BYTES = 8 << 20;
     private static final double MUCH_MERGED_PART = 0.1;
@@ -72,6 +74,7 @@ public final class DeletedBlocks implements AutoCloseable {
         if (begun.getAndSet(true)) {
             return;
         }
+        segments.begin(garbage::rewritableBytes);
         if (!recorded().isEmpty()) {
             reclaimSoon();
         }
@@ -127,9 +130,7 @@ public final class DeletedBlocks implements AutoCloseable {
 
     private void lookForSpace() {
         try {
-            if (pace.isTime()
-                    && (pace.muchWasDeleted() || garbage.mayRewrite() || segments.mayClean())
-                    && mayFlush()) {
+            if (pace.isTime() && (pace.muchWasDeleted() || garbage.mayRewrite()) && mayFlush()) {
                 reclaimSoon();
             }
         } catch (StoreException e) {
@@ -187,6 +188,8 @@ public final class DeletedBlocks implements AutoCloseable {
 
     /** Returns false if there is no room for it. */
     private boolean reclaimDeleted(boolean blocksToo) {
+        // Segments hold nearly all blocks, and no compaction frees any of them.
+        segments.cleanDiskWhileLow();
         if (!mayFlush()) {
             return false;
         }
@@ -200,19 +203,31 @@ public final class DeletedBlocks implements AutoCloseable {
         // would meet extent records without their blocks.
         family.flush();
         layers.addAll(recorded());
-        if (blocksToo && freeSpace.isLow()) {
-            family.compactAll();
-        } else {
+        if (!(blocksToo && freeSpace.isLow() && compactAll())) {
             List<byte[]> ranges = new ArrayList<>();
             for (LayerId layer : layers) {
                 ranges.add(ChunkKeys.block(layer.value(), 0));
                 ranges.add(ChunkKeys.block(layer.value(), -1L));
             }
-            family.compact(ranges);
+            long bytes = ranges.isEmpty() ? 0 : Math.min(tableBytes(), RANGE_COMPACTION_BYTES);
+            if (!freeSpace.spend(bytes, () -> family.compact(ranges))) {
+                return false;
+            }
         }
         moving.addAll(layers);
         moveSome();
         return true;
+    }
+
+    /** Finds discarded blocks in blob files. Returns false without such files, or without space. */
+    private boolean compactAll() {
+        return family.property("rocksdb.live-blob-file-size") > 0
+                && freeSpace.spend(tableBytes(), family::compactAll);
+    }
+
+    /** A compaction writes its tables before it deletes the old ones. */
+    private long tableBytes() {
+        return family.property("rocksdb.live-sst-files-size");
     }
 
     /**
@@ -220,8 +235,8 @@ public final class DeletedBlocks implements AutoCloseable {
      * what other groups of the data dir wait for.
      */
     private void moveSome() {
+        boolean cleans = segments.reclaimSome();
         boolean rewrites = garbage.rewriteSome();
-        boolean cleans = segments.cleanSome();
         if (family.isClosing()) {
             return;
         }
@@ -280,5 +295,6 @@ public final class DeletedBlocks implements AutoCloseable {
     @Override
     public void close() {
         freeSpace.forget(watcher);
+        segments.close();
     }
 }

@@ -47,6 +47,8 @@ public final class GarbageCollection {
     // nearly as much garbage all the time, and snapshots are deleted each hour.
     private static final long REWRITE_BYTES = 8 << 20;
     private static final double MUCH_GARBAGE_WHEN_LOW = 0.05;
+    // Those that RocksDB starts by itself, in all groups of a data dir.
+    private static final int COMPACTIONS_AT_ONCE = 2;
     private static final long ALL_READ_AHEAD_BYTES = 64 << 20;
     private static final long MAX_READ_AHEAD_BYTES = 2 << 20;
     private static final long MIN_READ_AHEAD_BYTES = 16 << 10;
@@ -100,7 +102,9 @@ public final class GarbageCollection {
             boolean scarce = freeSpace.isScarce();
             double limit = effort == Effort.NONE ? much(scarce) : much(scarce) - LESS;
             boolean isMuch = garbageBytes() > limit * blobBytes();
-            set(isMuch && !held ? effort(scarce) : Effort.NONE, affordablePart());
+            set(
+                    isMuch && !held ? effort(scarce) : Effort.NONE,
+                    affordablePart(COMPACTIONS_AT_ONCE));
         } catch (StoreException e) {
             if (!family.isClosing()) {
                 throw e;
@@ -158,7 +162,7 @@ public final class GarbageCollection {
             endRounds();
             return false;
         }
-        roundPart = affordablePart();
+        roundPart = affordablePart(1);
         if (roundPart == 0) {
             LOG.warn(
                     "{}: no room to rewrite even one file of blocks, {} MiB of garbage stay",
@@ -189,7 +193,14 @@ public final class GarbageCollection {
 
     /** Whether {@link #rewriteSome} would do anything. */
     boolean mayRewrite() {
-        return isRewriteWorthwhile() && affordablePart() > 0;
+        return isRewriteWorthwhile() && affordablePart(1) > 0;
+    }
+
+    /** What {@link #rewriteSome} frees once free space is low. */
+    long rewritableBytes() {
+        long bytes = garbageBytes();
+        boolean isMuch = bytes >= Math.max(REWRITE_BYTES, MUCH_GARBAGE_WHEN_LOW * blobBytes());
+        return isMuch && !isHeld() && family.compacts() && affordablePart(1) > 0 ? bytes : 0;
     }
 
     private synchronized boolean isRewriteWorthwhile() {
@@ -204,11 +215,13 @@ public final class GarbageCollection {
      * How large a part of the blob files may be rewritten at once: what would take half of the room
      * if all of it lived. The other half is for flushes meanwhile, and for files that are larger
      * than the average.
+     *
+     * @param compactions how many share that half
      */
-    private double affordablePart() {
+    private double affordablePart(int compactions) {
         long files = blobFiles();
         long bytes = blobBytes();
-        double roomBytes = freeSpace.usableBytes() / 2.0;
+        double roomBytes = freeSpace.usableBytes() / 2.0 / compactions;
         if (bytes <= roomBytes) {
             return 1;
         }

@@ -70,6 +70,21 @@ public final class RecordReader {
         return new StoredTables(volumes, layers, snapshots, admissions);
     }
 
+    /** Whether a build between releases has stored large writes here in its own format. */
+    public boolean hasOldRuns() {
+        return family.call(
+                "scan",
+                (db, handle) -> {
+                    try (Slice end = RecordScan.end();
+                            ReadOptions options = new ReadOptions().setIterateUpperBound(end);
+                            RocksIterator iterator = db.newIterator(handle, options)) {
+                        iterator.seek(ChunkKeys.first(ChunkKeys.OLD_LOGGED_RUN));
+                        iterator.status();
+                        return RecordScan.isAt(iterator, ChunkKeys.OLD_LOGGED_RUN);
+                    }
+                });
+    }
+
     /** The record of an extent in a layer, if the layer ever had anything of it. */
     public Optional<ExtentRecord> extent(LayerId layer, long extent, int blocksPerExtent) {
         byte[] found = get(ChunkKeys.extent(layer.value(), extent));

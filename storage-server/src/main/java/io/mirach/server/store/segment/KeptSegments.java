@@ -191,12 +191,20 @@ public final class KeptSegments {
         }
     }
 
-    /** Lets some go. Blocks. */
-    void delete(List<Long> segments) throws IOException {
+    /**
+     * Lets some go. Blocks.
+     *
+     * @param recycles whether the log may keep some as spares, which frees no space
+     */
+    void delete(List<Long> segments, boolean recycles) throws IOException {
         // The log can write only over its own.
         Map<Boolean, List<Long>> copied =
                 segments.stream().collect(Collectors.partitioningBy(CopiedSegment::isCopied));
-        files.delete(family, copied.get(false), newest, gone -> count.addAndGet(-gone));
+        files.delete(
+                family,
+                copied.get(false),
+                recycles ? newest : null,
+                gone -> count.addAndGet(-gone));
         files.delete(family, copied.get(true), null, gone -> count.addAndGet(-gone));
     }
 

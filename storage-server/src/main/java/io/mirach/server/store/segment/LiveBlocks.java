@@ -11,9 +11,21 @@ public final class LiveBlocks {
     // A count whose place is given up at the next sweep.
     private static final int FORGOTTEN = Integer.MIN_VALUE;
 
+    // Commits wait while so many are copied.
+    private static final int VISITED_AT_ONCE = 4096;
+
+    /** Takes segments in ascending order. */
+    interface Visitor {
+        /**
+         * @param file see {@link ClosedFile}
+         */
+        void visit(long segment, int blocks, int file);
+    }
+
     // Ascending. A TiB has 131,072 segments, so a map's 72 bytes for each would be too many.
     private long[] segments = new long[MIN_CAPACITY];
     private int[] counts = new int[MIN_CAPACITY];
+    private int[] files = new int[MIN_CAPACITY];
     private int size;
     private long total;
     private volatile boolean doubted = true;
@@ -35,9 +47,11 @@ public final class LiveBlocks {
         int at = -1 - Arrays.binarySearch(segments, 0, size, segment);
         System.arraycopy(segments, at, segments, at + 1, size - at);
         System.arraycopy(counts, at, counts, at + 1, size - at);
+        System.arraycopy(files, at, files, at + 1, size - at);
         size++;
         segments[at] = segment;
         counts[at] = 0;
+        files[at] = ClosedFile.UNKNOWN;
         return at;
     }
 
@@ -47,12 +61,14 @@ public final class LiveBlocks {
         for (int i = 0; i < size; i++) {
             if (counts[i] != FORGOTTEN) {
                 segments[kept] = segments[i];
+                files[kept] = files[i];
                 counts[kept++] = counts[i];
             }
         }
         size = kept;
         segments = Arrays.copyOf(segments, size + size / 4 + MIN_CAPACITY);
         counts = Arrays.copyOf(counts, segments.length);
+        files = Arrays.copyOf(files, segments.length);
     }
 
     /** Blocks went that were not counted, as with a whole layer. */
@@ -82,21 +98,48 @@ public final class LiveBlocks {
         return at < 0 ? 0 : Math.max(0, counts[at]);
     }
 
-    /** The segments with at most so many blocks, the emptiest first. */
-    synchronized long[] emptiest(int maxBlocks) {
-        long[] found = new long[size];
-        int many = 0;
-        for (int i = 0; i < size; i++) {
-            if (counts[i] != FORGOTTEN && counts[i] <= maxBlocks) {
-                found[many++] = (long) counts[i] << Integer.SIZE | i;
+    /** Remembers a segment's {@link ClosedFile}. */
+    synchronized void closed(long segment, int file) {
+        int at = Arrays.binarySearch(segments, 0, size, segment);
+        if (at >= 0 && counts[at] != FORGOTTEN) {
+            files[at] = file;
+        }
+    }
+
+    /** The visitor runs without the lock, so it may block. */
+    void forEach(Visitor visitor) {
+        for (Page page = pageFrom(0);
+                page.segments.length > 0;
+                page = pageFrom(page.segments[page.segments.length - 1] + 1)) {
+            for (int i = 0; i < page.segments.length; i++) {
+                if (page.counts[i] != FORGOTTEN) {
+                    visitor.visit(page.segments[i], Math.max(0, page.counts[i]), page.files[i]);
+                }
             }
         }
-        return Arrays.stream(found, 0, many).sorted().map(each -> segments[(int) each]).toArray();
+    }
+
+    private synchronized Page pageFrom(long segment) {
+        int at = Arrays.binarySearch(segments, 0, size, segment);
+        int from = at < 0 ? -1 - at : at;
+        return new Page(this, from, Math.min(size, from + VISITED_AT_ONCE));
+    }
+
+    private static final class Page {
+        final long[] segments;
+        final int[] counts;
+        final int[] files;
+
+        Page(LiveBlocks all, int from, int to) {
+            segments = Arrays.copyOfRange(all.segments, from, to);
+            counts = Arrays.copyOfRange(all.counts, from, to);
+            files = Arrays.copyOfRange(all.files, from, to);
+        }
     }
 
     /** What it takes of the heap. */
     synchronized long bytes() {
-        return (long) segments.length * (Long.BYTES + Integer.BYTES);
+        return (long) segments.length * (Long.BYTES + 2 * Integer.BYTES);
     }
 
     /** The segment is no more. */
@@ -105,6 +148,7 @@ public final class LiveBlocks {
         if (at >= 0 && counts[at] != FORGOTTEN) {
             total -= counts[at];
             counts[at] = FORGOTTEN;
+            files[at] = ClosedFile.UNKNOWN;
         }
     }
 }

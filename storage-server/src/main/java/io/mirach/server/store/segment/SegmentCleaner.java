@@ -1,29 +1,37 @@
 package io.mirach.server.store.segment;
 
 import io.mirach.model.Block;
+import io.mirach.model.LayerId;
 import io.mirach.server.store.failure.DamagedBlockException;
 import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.rocks.ColumnFamily;
+import io.mirach.server.store.segment.Survey.Candidate;
 import io.mirach.server.store.space.FreeSpace;
-import io.mirach.server.store.space.SpaceReclaimer;
+import io.mirach.server.store.space.Garbage;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.rocksdb.Snapshot;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets kept segments go ({@link KeptSegments}), the emptiest first. Blocks that still lie in them
- * are moved. A segment is deleted only when
+ * Lets one group's kept segments go ({@link KeptSegments}), as {@link DiskCleaner} chooses. Blocks
+ * that still lie in them are moved. A segment is deleted only when
  *
  * <ul>
  *   <li>the log has dropped it: so every entry in it is applied, durably, and none will refer to it
@@ -33,38 +41,31 @@ import org.slf4j.LoggerFactory;
  *   <li>no export shows a state that still had them.
  * </ul>
  *
- * Thread-safe; works on the reclaimer's thread, after each checkpoint.
+ * Thread-safe; works on the reclaimer's thread.
  */
 public final class SegmentCleaner {
-    /** By one {@link #cleanSome}; at most one segment more. */
+    /** By one {@link #reclaimSome}, at most. */
     public static final long MOVED_BYTES_PER_ROUND = 16 << 20;
 
     private static final Logger LOG = LoggerFactory.getLogger(SegmentCleaner.class);
     private static final int SEGMENT_BLOCKS = KeptSegments.SEGMENT_BYTES / Block.BYTES;
-    // As much as is written between two checkpoints: so it keeps pace up to LITTLE.
-    private static final long MOVED_BYTES_PER_CHECKPOINT = 256 << 20;
-    // Of the live bytes. With less garbage, only empty segments go after a checkpoint.
-    private static final int GARBAGE_PART = 3;
-    // On top: about what the log holds, and what waits for a flush. No move would free that.
-    private static final long UNCLEANABLE_BYTES = 768 << 20;
-    // Of a segment. What lives beyond it is not worth its move.
-    private static final double LITTLE = 0.5;
-    private static final double LITTLE_WHEN_SCARCE = 0.7;
-    private static final double LITTLE_WHEN_LOW = 0.8;
-    private static final long FLUSH_SLACK_BYTES = 4 << 20;
-    private static final long MANY_WRITES = 256;
-    private static final int SPARED_PASSES = 16;
-    private static final long NONE = -1;
+    // A moved block changes a stripe's record, which a flush must write.
+    private static final int RECORD_BYTES_PER_BLOCK = 512;
+    // A write buffer grows in steps of 1 MiB, and the flush after a move must still be granted.
+    private static final long BUFFER_GROWTH_BYTES = 2 << 20;
+    private static final int SPARED_SURVEYS = 16;
 
     /** What the cleaner needs of its store. */
     public interface Mover {
         /**
          * Stores blocks elsewhere, but for those that are something else by then.
          *
-         * @param blocks a segment's worth at most
+         * @param blocks a segment's worth at most, in the order in which they are to be stored
          * @throws DamagedBlockException if one is not intact
          */
         void move(List<PlacedBlock> blocks);
+
+        boolean isSealed(LayerId layer);
 
         /** Runs a short task while no batch is under way. */
         <T> T betweenBatches(Supplier<T> task);
@@ -77,19 +78,20 @@ public final class SegmentCleaner {
     private final LiveBlocks liveBlocks;
     private final SegmentContents contents;
     private final Mover mover;
-    private final SpaceReclaimer reclaimer;
+    private final DiskCleaner disk;
     private final FreeSpace freeSpace;
-    private final AtomicBoolean queued = new AtomicBoolean();
+    private final AtomicBoolean changed = new AtomicBoolean(true);
     // Without blocks, each since a sequence of writes; they go with the next flush.
     private final Map<Long, Long> dead = new ConcurrentHashMap<>();
     private final Object deleting = new Object();
-    private volatile long lookedAtSequence;
-    // The oldest segment that was passed by because the log had it, too.
-    private volatile long inLog = NONE;
-    // Both confined to the reclaimer. Segments that could not be emptied wait for some passes: a
+    private volatile LongSupplier blobGarbageBytes = () -> 0;
+    private volatile Garbage garbage = Garbage.NONE;
+    // All confined to the reclaimer. Segments that could not be emptied wait for some surveys: a
     // damaged block holds its segment until a scrub has it repaired.
     private final Set<Long> spared = new HashSet<>();
-    private long passes;
+    private long surveys;
+    private long surveyedSequence = Long.MAX_VALUE;
+    private Optional<Survey> surveyed = Optional.empty();
 
     public SegmentCleaner(
             ColumnFamily family,
@@ -97,8 +99,7 @@ public final class SegmentCleaner {
             KeptSegments segments,
             LoggedStripes stripes,
             Mover mover,
-            SpaceReclaimer reclaimer,
-            FreeSpace freeSpace) {
+            DiskCleaner disk) {
         this.family = family;
         this.files = files;
         this.segments = segments;
@@ -106,14 +107,35 @@ public final class SegmentCleaner {
         this.liveBlocks = segments.liveBlocks();
         this.contents = new SegmentContents(family, stripes);
         this.mover = mover;
-        this.reclaimer = reclaimer;
-        this.freeSpace = freeSpace;
+        this.disk = disk;
+        this.freeSpace = disk.freeSpace();
+    }
+
+    /**
+     * Joins the disk's cleaning.
+     *
+     * @param blobGarbageBytes what rewriting this group's blob files would free
+     */
+    public void begin(LongSupplier blobGarbageBytes) {
+        this.blobGarbageBytes = blobGarbageBytes;
+        // Until the first survey, any of it may be garbage.
+        garbage = new Garbage(0, segments.bytes());
+        disk.add(this);
+    }
+
+    public void close() {
+        disk.remove(this);
     }
 
     /** Runs a flush, and deletes the segments that were without blocks before it. Blocks. */
     public <T> T aroundFlush(Supplier<T> flush) {
         Map<Long, Long> deadBefore = Map.copyOf(dead);
         T result = flush.get();
+        deleteFlushed(deadBefore);
+        return result;
+    }
+
+    private void deleteFlushed(Map<Long, Long> deadBefore) {
         // A checkpoint and the reclaimer may have the same list, and a number may be used again.
         synchronized (deleting) {
             delete(
@@ -123,12 +145,11 @@ public final class SegmentCleaner {
                             .map(Map.Entry::getKey)
                             .toList());
         }
-        return result;
     }
 
     private void delete(List<Long> unused) {
         try {
-            segments.delete(unused);
+            segments.delete(unused, !freeSpace.isLow());
             unused.forEach(this::forget);
         } catch (IOException e) {
             LOG.warn("Segments {} of {} cannot be deleted yet", unused, family.name(), e);
@@ -147,27 +168,16 @@ public final class SegmentCleaner {
         return contents.firstFrom(segment).equals(OptionalLong.of(segment));
     }
 
-    /** Has as many segments emptied as the goal asks for, in the background. */
+    /** Has the disk cleaned as far as it needs, in the background. After a checkpoint. */
     public void cleanSoon() {
-        if (segments.bytes() > 0 && queued.compareAndSet(false, true)) {
-            reclaimer.submit(
-                    family.name(),
-                    () -> {
-                        queued.set(false);
-                        try {
-                            new Pass(false).run(MOVED_BYTES_PER_CHECKPOINT);
-                        } catch (StoreException e) {
-                            if (!family.isClosing()) {
-                                throw e;
-                            }
-                        }
-                    });
-        }
+        changed();
+        disk.checkpointed();
     }
 
-    /** What the segments may take before blocks are moved for space. */
-    static long goalBytes(long liveBytes) {
-        return liveBytes + Math.min(liveBytes, liveBytes / GARBAGE_PART + UNCLEANABLE_BYTES);
+    /** See {@link DiskCleaner#cleanWhileLow}. */
+    public void cleanDiskWhileLow() {
+        changed();
+        disk.cleanWhileLow();
     }
 
     /** See {@link KeptSegments#bytes}. */
@@ -175,48 +185,171 @@ public final class SegmentCleaner {
         return segments.bytes();
     }
 
-    /** Whether {@link #cleanSome} may let more go than the last time. */
-    public boolean mayClean() {
-        return !dead.isEmpty()
-                || segments.bytes() > 0 && family.sequence() - lookedAtSequence > MANY_WRITES
-                || hasLeftLog();
+    long liveBytes() {
+        return liveBlocks.total() * Block.BYTES;
     }
 
-    /** The log drops segments after a checkpoint, which may be the last for long. */
-    private boolean hasLeftLog() {
-        long segment = inLog;
-        try {
-            return segment != NONE && !files.isInLog(family.name(), segment);
-        } catch (IOException e) {
-            return true; // It is gone, and others may have left.
-        }
+    /** As of the last survey. */
+    Garbage garbage() {
+        return garbage;
+    }
+
+    /** The last survey is out of date. */
+    void changed() {
+        changed.set(true);
     }
 
     /**
-     * Lets go what it can, whatever the goal: while room is scarce all of it, else until it has
-     * moved much. Blocks; on the reclaimer's thread.
+     * Frees some half-empty segments, even if the disk has space: users expect it back after a
+     * deletion. Blocks; on the reclaimer's thread.
      *
      * @return whether there is more
      */
-    public boolean cleanSome() {
-        boolean more = segments.bytes() > 0;
-        while (more && !family.isClosing()) {
-            lookedAtSequence = family.sequence();
-            inLog = NONE;
-            more = new Pass(true).run(MOVED_BYTES_PER_ROUND);
-            // What is moved takes room until the segments go, so they go in between.
-            if (!dead.isEmpty() && !family.isClosing()) {
-                aroundFlush(
-                        () -> {
-                            family.flush();
-                            return null;
-                        });
+    public boolean reclaimSome() {
+        surveyed = Optional.empty();
+        boolean worked = empty(survey().candidates(Candidate::isHalfEmpty), MOVED_BYTES_PER_ROUND);
+        if (survey().deadBytes() > 0) {
+            deleteDead();
+        }
+        return worked && !survey().candidates(Candidate::isHalfEmpty).isEmpty();
+    }
+
+    /** A group that fails offers nothing until it changes, so the disk's other groups go on. */
+    private boolean attempt(BooleanSupplier work) {
+        try {
+            if (!family.isClosing()) {
+                return work.getAsBoolean();
             }
-            if (!freeSpace.isScarce()) {
-                return more;
+        } catch (RuntimeException e) {
+            if (!family.isClosing()) {
+                LOG.warn("The segments of {} cannot be cleaned now", family.name(), e);
             }
         }
+        note(new Survey());
         return false;
+    }
+
+    private void note(Survey survey) {
+        surveyed = Optional.of(survey);
+        garbage = survey.garbage();
+    }
+
+    /** Surveys again if anything has changed. */
+    Survey survey() {
+        boolean hasChanged = changed.getAndSet(false);
+        if (hasChanged && ++surveys % SPARED_SURVEYS == 0) {
+            spared.clear();
+        }
+        if (hasChanged || surveyed.isEmpty()) {
+            attempt(
+                    () -> {
+                        note(newSurvey());
+                        return true;
+                    });
+        }
+        return surveyed.orElseThrow();
+    }
+
+    private Survey newSurvey() {
+        Survey survey = new Survey();
+        survey.addLater(blobGarbageBytes.getAsLong());
+        if (segments.bytes() == 0) {
+            return survey;
+        }
+        if (liveBlocks.isDoubted()) {
+            count();
+        }
+        // A copy holds the state for each page. Such brief holds only count near the reserve.
+        long heldBefore = freeSpace.isScarce() ? Long.MAX_VALUE : surveyedSequence;
+        surveyedSequence = family.sequence() + 1;
+        long nowMillis = disk.nowMillis();
+        // Writers that wait need the most space for each move.
+        boolean ageCounts = !freeSpace.isShort();
+        liveBlocks.forEach(
+                (segment, live, known) -> {
+                    if (!Survey.isWorthMoving(live, SEGMENT_BLOCKS) || spared.contains(segment)) {
+                        return;
+                    }
+                    int file = known == ClosedFile.UNKNOWN ? lookAt(segment) : known;
+                    int blocks = ClosedFile.blocks(file);
+                    if (file == ClosedFile.UNKNOWN || !Survey.isWorthMoving(live, blocks)) {
+                        return;
+                    }
+                    long gainBytes = (long) (blocks - live) * Block.BYTES;
+                    Long deadSince = dead.get(segment);
+                    if (deadSince != null && !family.isHeld(segment, deadSince)) {
+                        survey.addDead(gainBytes);
+                    } else if (deadSince != null
+                            || (live > 0 && family.isHeld(segment, heldBefore))) {
+                        survey.addLater(gainBytes);
+                    } else {
+                        int age = ageCounts ? ClosedFile.ageMinutes(file, nowMillis) : 0;
+                        survey.addCandidate(segment, live, blocks, age);
+                    }
+                });
+        return survey;
+    }
+
+    /** Returns its {@link ClosedFile}; UNKNOWN if the segment cannot be cleaned now. */
+    private int lookAt(long segment) {
+        int file = ClosedFile.UNKNOWN;
+        try {
+            if (!dead.containsKey(segment)
+                    && !segments.isFilling(segment)
+                    && !files.isInLog(family.name(), segment)) {
+                file = files.closedFile(family.name(), segment);
+            }
+        } catch (NoSuchFileException e) {
+            forgetIfGone(segment);
+        } catch (IOException e) {
+            LOG.warn("Segment {} of {} cannot be looked at", segment, family.name(), e);
+            spared.add(segment);
+        }
+        liveBlocks.closed(segment, file);
+        return file;
+    }
+
+    /** A crash may come between its deletion and that of what is known of it. */
+    private void forgetIfGone(long segment) {
+        segments.setGoing(segment, true);
+        if (files.exists(family.name(), segment)) {
+            segments.setGoing(segment, false);
+        } else {
+            forget(segment);
+        }
+    }
+
+    /** Flushes if there is space for that, and deletes dead segments. Returns whether any went. */
+    boolean deleteDead() {
+        surveyed = Optional.empty();
+        Map<Long, Long> before = Map.copyOf(dead);
+        Runnable work =
+                () -> {
+                    family.flush();
+                    deleteFlushed(before);
+                };
+        // None is left if a checkpoint has come since the survey.
+        return before.isEmpty()
+                || attempt(
+                        () ->
+                                freeSpace.spend(unflushedBytes(), work)
+                                        && dead.size() < before.size());
+    }
+
+    private long unflushedBytes() {
+        return family.property("rocksdb.cur-size-all-mem-tables");
+    }
+
+    /**
+     * Empties candidates in their order, as far as there is space for their blocks and for the
+     * flush that lets them go. Returns whether any is no candidate any more.
+     */
+    boolean empty(List<Candidate> candidates, long maxMovedBytes) {
+        if (candidates.isEmpty()) {
+            return false;
+        }
+        surveyed = Optional.empty();
+        return attempt(() -> new Emptying().run(candidates, maxMovedBytes));
     }
 
     /** Counts the blocks of all segments, also of those that are only a file or only records. */
@@ -249,92 +382,58 @@ public final class SegmentCleaner {
         }
     }
 
-    /** Goes through the segments once, the emptiest first. On the reclaimer's thread. */
-    private final class Pass {
-        private final boolean thorough;
-        private final double little =
-                freeSpace.isLow()
-                        ? LITTLE_WHEN_LOW
-                        : freeSpace.isScarce() ? LITTLE_WHEN_SCARCE : LITTLE;
-        // Those whose blocks will share one new segment, and these blocks.
+    /** Segments that are emptied together. On the reclaimer's thread. */
+    private final class Emptying {
+        private static final int COST_PER_BLOCK = Block.BYTES + RECORD_BYTES_PER_BLOCK;
+
         private final List<Long> emptying = new ArrayList<>();
         private final List<PlacedBlock> blocks = new ArrayList<>();
-        private long movedBytes;
 
-        Pass(boolean thorough) {
-            this.thorough = thorough || freeSpace.isScarce();
-        }
-
-        /** Returns whether it ended for having moved so much. */
-        boolean run(long maxBytes) {
-            if (liveBlocks.isDoubted()) {
-                count();
+        boolean run(List<Candidate> candidates, long maxMovedBytes) {
+            if (affordableBlocks() < SEGMENT_BLOCKS && unflushedBytes() > BUFFER_GROWTH_BYTES) {
+                // Records take much less on the disk than in memory.
+                freeSpace.spend(unflushedBytes(), family::flush);
             }
-            if (++passes % SPARED_PASSES == 0) {
-                spared.clear();
-            }
-            for (long segment : liveBlocks.emptiest((int) (little * SEGMENT_BLOCKS))) {
-                if (family.isClosing() || movedBytes >= maxBytes) {
-                    return !family.isClosing();
-                }
-                if (liveBlocks.count(segment) > 0 && !thorough && isWithinGoal()) {
-                    break;
-                }
-                try {
-                    lookAt(segment);
-                } catch (NoSuchFileException e) {
-                    forgetIfGone(segment);
-                } catch (IOException e) {
-                    LOG.warn("Segment {} of {} cannot be looked at", segment, family.name(), e);
-                    spared.add(segment);
+            long affordable = affordableBlocks();
+            // Other groups' flushes need space meanwhile, but one segment must get through.
+            long share = Math.max(affordable / 4, Math.min(affordable, SEGMENT_BLOCKS));
+            long maxBlocks = Math.min(maxMovedBytes / Block.BYTES, share);
+            boolean worked = false;
+            for (Candidate each : candidates) {
+                if (!family.isClosing() && blocks.size() + each.liveBlocks() <= maxBlocks) {
+                    worked |= take(each, maxBlocks);
                 }
             }
-            move();
-            return false;
+            return (!blocks.isEmpty()
+                            && freeSpace.spend((long) blocks.size() * COST_PER_BLOCK, this::move))
+                    || worked;
         }
 
-        /** A crash may come between its deletion and that of what is known of it. */
-        private void forgetIfGone(long segment) {
-            segments.setGoing(segment, true);
-            if (files.exists(family.name(), segment)) {
-                segments.setGoing(segment, false);
-            } else {
-                forget(segment);
-            }
+        private long affordableBlocks() {
+            long bytes = freeSpace.cleanerBytes() - unflushedBytes() - BUFFER_GROWTH_BYTES;
+            return Math.max(0, bytes) / COST_PER_BLOCK;
         }
 
-        private boolean isWithinGoal() {
-            long going = (long) (dead.size() + emptying.size()) * KeptSegments.SEGMENT_BYTES;
-            return segments.bytes() - going <= goalBytes(liveBlocks.total() * Block.BYTES);
-        }
-
-        private void lookAt(long segment) throws IOException {
-            if (dead.containsKey(segment)
-                    || spared.contains(segment)
-                    || segments.isFilling(segment)) {
-                return;
-            }
-            if (files.isInLog(family.name(), segment)) {
-                inLog = inLog == NONE ? segment : Math.min(inLog, segment);
-                return;
-            }
-            long bytes = files.bytes(family.name(), segment);
-            long maxBlocks = Math.min((long) (little * bytes), affordableBytes()) / Block.BYTES;
-            if (liveBlocks.count(segment) > maxBlocks) {
-                return;
+        /** Returns whether the segment is dealt with, without a move. */
+        private boolean take(Candidate candidate, long maxBlocks) {
+            long segment = candidate.segment();
+            if (lookAt(segment) == ClosedFile.UNKNOWN) {
+                return true;
             }
             stripes.watch(segment);
             List<PlacedBlock> live = contents.live(segment);
             if (live.isEmpty()) {
                 emptied(segment);
-            } else if (live.size() <= maxBlocks) {
-                if (blocks.size() + live.size()
-                        > Math.min(SEGMENT_BLOCKS, affordableBytes() / Block.BYTES)) {
-                    move();
-                }
-                emptying.add(segment);
-                blocks.addAll(live);
+                return true;
             }
+            if (blocks.size() + live.size() > maxBlocks
+                    || !Survey.isWorthMoving(live.size(), candidate.fileBlocks())) {
+                // It has more blocks than were counted.
+                return spared.add(segment);
+            }
+            emptying.add(segment);
+            blocks.addAll(live);
+            return false;
         }
 
         private void emptied(long segment) {
@@ -344,16 +443,29 @@ public final class SegmentCleaner {
             }
         }
 
-        private long affordableBytes() {
-            return Math.max(0, freeSpace.usableBytes() - FLUSH_SLACK_BYTES) / 2;
-        }
-
+        /** Blocks of sealed layers are never overwritten, so they get segments of their own. */
         private void move() {
+            Set<LayerId> sealed =
+                    blocks.stream()
+                            .map(PlacedBlock::layer)
+                            .distinct()
+                            .filter(mover::isSealed)
+                            .collect(Collectors.toSet());
+            Predicate<PlacedBlock> isSealed = each -> sealed.contains(each.layer());
+            blocks.sort(
+                    Comparator.comparing(isSealed::test)
+                            .thenComparing(PlacedBlock::layer)
+                            .thenComparingLong(PlacedBlock::block));
             while (!blocks.isEmpty()) {
+                boolean kind = isSealed.test(blocks.get(0));
+                List<PlacedBlock> next =
+                        blocks.stream()
+                                .limit(SEGMENT_BLOCKS)
+                                .takeWhile(each -> isSealed.test(each) == kind)
+                                .toList();
                 try {
-                    mover.move(blocks);
-                    movedBytes += (long) blocks.size() * Block.BYTES;
-                    blocks.clear();
+                    mover.move(next);
+                    blocks.subList(0, next.size()).clear();
                 } catch (DamagedBlockException e) {
                     leaveOut(e);
                 } catch (StoreException e) {
@@ -362,7 +474,6 @@ public final class SegmentCleaner {
                 }
             }
             emptying.forEach(this::emptied);
-            emptying.clear();
         }
 
         private void leaveOut(DamagedBlockException e) {

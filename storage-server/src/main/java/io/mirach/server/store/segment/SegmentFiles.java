@@ -4,6 +4,7 @@ import io.mirach.raft.DurableFiles;
 import io.mirach.raft.LogSegment;
 import io.mirach.server.store.direct.DirectFile;
 import io.mirach.server.store.direct.DirectFiles;
+import io.mirach.server.store.direct.FileSpace;
 import io.mirach.server.store.failure.StoreException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -18,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
@@ -108,9 +110,14 @@ public final class SegmentFiles implements AutoCloseable {
         return root.resolve(family).resolve(Long.toString(segment));
     }
 
-    /** The size of a segment, which may still grow if {@link #isInLog}. */
-    long bytes(String family, long segment) throws IOException {
-        return Files.size(path(family, segment));
+    /** See {@link ClosedFile}. A log leaves a hole at the end, which no cleaning would free. */
+    int closedFile(String family, long segment) throws IOException {
+        Path path = path(family, segment);
+        BasicFileAttributes file = Files.readAttributes(path, BasicFileAttributes.class);
+        long allocated = FileSpace.allocatedBytes(path);
+        // The lower bound is for file systems that compress.
+        long bytes = Math.max(file.size() / 4 * 3, Math.min(file.size(), allocated));
+        return ClosedFile.of(bytes, file.lastModifiedTime().toMillis());
     }
 
     boolean exists(String family, long segment) {

@@ -1,5 +1,6 @@
 package io.mirach.server.store.space;
 
+import io.mirach.protocol.cluster.WriteGate;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
@@ -9,13 +10,16 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Watches the room on a data dir's disk, so that writes are refused before the Raft log or RocksDB
  * runs out of it: that would end the process. What is kept back is enough to go on logging
- * discards, deletions and fences, to flush, and to compact. Thread-safe; asking never blocks.
+ * discards, deletions and fences, to flush, and to compact. Space is granted before it is written,
+ * so that all groups together cannot take more than there is. Thread-safe; only {@link
+ * #cleanerBytes} and {@link #spend} block.
  */
 public final class FreeSpace implements AutoCloseable {
     /** Measures the disk. */
@@ -26,6 +30,12 @@ public final class FreeSpace implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(FreeSpace.class);
     // A disk takes some 10 to 100 MiB meanwhile, and asking costs a few microseconds.
     private static final long INTERVAL_MS = 100;
+    private static final int INTERVALS_PER_REMINDER = 10;
+    // Writers stop waiting for a cleaner that frees nothing for a minute.
+    static final int PATIENT_INTERVALS = 600;
+    private static final long PROGRESS_BYTES = 1 << 20;
+    // For RocksDB's manifest and the small files of Raft.
+    private static final long SLACK_BYTES = 4 << 20;
 
     private final Path dir;
     private final Probe probe;
@@ -34,12 +44,26 @@ public final class FreeSpace implements AutoCloseable {
     private final List<Runnable> watchers = new CopyOnWriteArrayList<>();
     private volatile long usableBytes;
     private volatile Room room = Room.AMPLE;
+    private volatile WriteGate gate = WriteGate.OPEN;
+    private final List<Runnable> reminded = new CopyOnWriteArrayList<>();
+    // A grant counts for the rest of its interval and all of the next. By then it is measured.
+    private final AtomicLong grantedBytes = new AtomicLong();
+    private final Object measuring = new Object();
+    private final AtomicLong spendingBytes = new AtomicLong();
+    // All below under this.
+    private long expiringBytes;
+    private Garbage garbage = Garbage.NONE;
+    private long stalledIntervals;
+    // Both confined to the executor.
+    private Room toldRoom;
+    private long intervals;
 
     FreeSpace(Path dir, Probe probe, RoomLimits limits) throws IOException {
         this.dir = dir;
         this.probe = probe;
         this.limits = limits;
         judge(probe.usableBytes());
+        this.toldRoom = room;
         this.executor =
                 Executors.newSingleThreadScheduledExecutor(
                         task -> {
@@ -48,7 +72,7 @@ public final class FreeSpace implements AutoCloseable {
                             return thread;
                         });
         executor.scheduleWithFixedDelay(
-                this::measure, INTERVAL_MS, INTERVAL_MS, TimeUnit.MILLISECONDS);
+                this::tick, INTERVAL_MS, INTERVAL_MS, TimeUnit.MILLISECONDS);
     }
 
     /**
@@ -64,7 +88,11 @@ public final class FreeSpace implements AutoCloseable {
         return room;
     }
 
-    /** Whether writes are to be refused. */
+    public WriteGate gate() {
+        return gate;
+    }
+
+    /** Whether the reserve is reached, so that no new writes are taken. */
     public boolean isLow() {
         return room == Room.LOW;
     }
@@ -79,6 +107,62 @@ public final class FreeSpace implements AutoCloseable {
         return usableBytes;
     }
 
+    /** What can be written before the reserve is near. */
+    public long spareBytes() {
+        return limits.spareBytes(usableBytes);
+    }
+
+    /** Returns whether so many bytes may be written now. */
+    public boolean grant(Claim claim, long bytes) {
+        long most = usableBytes - spendingBytes.get() - limits.floorBytes(claim);
+        if (grantedBytes.addAndGet(bytes) <= most) {
+            return true;
+        }
+        grantedBytes.addAndGet(-bytes);
+        return false;
+    }
+
+    /** Measures how much work that frees space may write, the reserve included. */
+    public long cleanerBytes() {
+        measure();
+        return usableBytes - grantedBytes.get() - spendingBytes.get() - SLACK_BYTES;
+    }
+
+    /**
+     * Runs work that frees space, and keeps what it writes at most from all others meanwhile.
+     *
+     * @return false if there is not so much, and the work was not run
+     */
+    public boolean spend(long bytes, Runnable work) {
+        if (cleanerBytes() < bytes) {
+            return false;
+        }
+        spendingBytes.addAndGet(bytes);
+        try {
+            work.run();
+            return true;
+        } finally {
+            measure();
+            spendingBytes.addAndGet(-bytes);
+        }
+    }
+
+    /** The cleaner says what writers can wait for. */
+    public synchronized void expect(Garbage found) {
+        garbage = found;
+        judge(usableBytes);
+    }
+
+    /** Whether space is scarce, or writers wait for it. */
+    public boolean isShort() {
+        return isScarce() || gate != WriteGate.OPEN;
+    }
+
+    /** Calls {@code task} every second while {@link #isShort}. It must be brief. */
+    public void whileShort(Runnable task) {
+        reminded.add(task);
+    }
+
     /**
      * Calls {@code task} whenever {@link #room} has changed, and several times per second while it
      * is low. It must not block.
@@ -91,26 +175,56 @@ public final class FreeSpace implements AutoCloseable {
         watchers.remove(task);
     }
 
-    private void measure() {
+    private void tick() {
+        measure();
+        endInterval();
+        Room before = toldRoom;
+        toldRoom = room;
         try {
-            Room before = room;
-            judge(probe.usableBytes());
-            if (room != before || isLow()) {
+            if ((++intervals % INTERVALS_PER_REMINDER == 0 || toldRoom != before) && isShort()) {
+                reminded.forEach(Runnable::run);
+            }
+            if (toldRoom != before || isLow()) {
                 watchers.forEach(Runnable::run);
             }
-        } catch (IOException | RuntimeException e) {
+        } catch (RuntimeException e) {
             // A task that throws is not run again.
-            LOG.warn("cannot measure the disk of {}: {}", dir, e.toString());
+            LOG.warn("cannot look for space in {}: {}", dir, e.toString());
         }
     }
 
-    private void judge(long nowUsableBytes) {
+    synchronized void endInterval() {
+        expiringBytes = grantedBytes.addAndGet(-expiringBytes);
+        boolean waits = limits.gate(usableBytes, room, garbage) == WriteGate.WAIT;
+        stalledIntervals = waits ? stalledIntervals + 1 : 0;
+    }
+
+    private void measure() {
+        synchronized (measuring) {
+            try {
+                judge(probe.usableBytes());
+            } catch (IOException | RuntimeException e) {
+                LOG.warn("cannot measure the disk of {}: {}", dir, e.toString());
+            }
+        }
+    }
+
+    private synchronized void judge(long nowUsableBytes) {
         boolean wasLow = isLow();
+        if (nowUsableBytes - usableBytes >= PROGRESS_BYTES) {
+            stalledIntervals = 0;
+        }
         usableBytes = nowUsableBytes;
-        room = limits.judge(nowUsableBytes, room);
+        Room now = limits.judge(nowUsableBytes, room);
+        gate =
+                limits.gate(
+                        nowUsableBytes,
+                        now,
+                        stalledIntervals < PATIENT_INTERVALS ? garbage : Garbage.NONE);
+        room = now;
         if (isLow() && !wasLow) {
             LOG.error(
-                    "{} has {} MiB left: writes are refused until it has {} MiB",
+                    "{} has {} MiB left: writes stop until it has {} MiB",
                     dir,
                     nowUsableBytes >> 20,
                     limits.enoughBytes() >> 20);

@@ -1,5 +1,7 @@
 package io.mirach.server.store.space;
 
+import io.mirach.protocol.cluster.WriteGate;
+
 /**
  * When room on a disk is low and scarce.
  *
@@ -17,6 +19,10 @@ record RoomLimits(long reserveBytes, long enoughBytes, long scarceBytes) {
     private static final int GAP_PART = 4;
     private static final long MAX_GAP_BYTES = 512 * MIB;
     private static final int SCARCE_GAP_PART = 16;
+    // Enough to move one segment, and to flush its records.
+    private static final long LAST_BYTES = 16 * MIB;
+    // The cleaner starts when garbage equals the spare space, so it has a long lead.
+    private static final int GARBAGE_PER_SPARE = 3;
 
     RoomLimits {
         if (reserveBytes < 0 || enoughBytes < reserveBytes || scarceBytes < enoughBytes) {
@@ -44,6 +50,29 @@ record RoomLimits(long reserveBytes, long enoughBytes, long scarceBytes) {
         // The collecting must begin early enough to have room for what it moves.
         long scarce = Math.max(totalBytes / SCARCE_PART, enough + reserve / 2);
         return new RoomLimits(reserve, enough, scarce);
+    }
+
+    /** What a claim must leave free. The cleaner and flushes may use that. */
+    long floorBytes(Claim claim) {
+        return switch (claim) {
+            case BULK -> reserveBytes / 2;
+            case ESSENTIAL -> Math.min(reserveBytes / 4, LAST_BYTES);
+        };
+    }
+
+    long spareBytes(long usableBytes) {
+        return Math.max(0, usableBytes - enoughBytes);
+    }
+
+    WriteGate gate(long usableBytes, Room room, Garbage garbage) {
+        if (room == Room.LOW) {
+            return garbage.freeableBytes() + garbage.laterBytes() >= enoughBytes - usableBytes
+                    ? WriteGate.WAIT
+                    : WriteGate.FULL;
+        }
+        return garbage.freeableBytes() / GARBAGE_PER_SPARE > spareBytes(usableBytes)
+                ? WriteGate.WAIT
+                : WriteGate.OPEN;
     }
 
     /**

@@ -2,7 +2,6 @@ package io.mirach.server.store.segment;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.Comparator;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
@@ -10,6 +9,12 @@ import org.junit.jupiter.api.Test;
 
 class LiveBlocksTest {
     private final LiveBlocks liveBlocks = new LiveBlocks();
+
+    private Map<Long, Integer> visited() {
+        Map<Long, Integer> found = new TreeMap<>();
+        liveBlocks.forEach((segment, blocks, file) -> found.put(segment, blocks));
+        return found;
+    }
 
     @Test
     void aNewCountKeepsTheSegmentsThatAreKnown() {
@@ -23,18 +28,19 @@ class LiveBlocksTest {
         liveBlocks.add(9, 3);
 
         assertThat(liveBlocks.isDoubted()).isFalse();
-        assertThat(liveBlocks.emptiest(10)).containsExactly(5, 9);
+        assertThat(visited()).isEqualTo(Map.of(5L, 0, 9L, 3));
         assertThat(liveBlocks.total()).isEqualTo(3);
     }
 
     @Test
-    void aTebibyteOfSegmentsTakesTwoMebibytesWhileTheyComeAndGo() {
+    void aTebibyteOfSegmentsTakesThreeMebibytesWhileTheyComeAndGo() {
         int kept = 131_072;
         for (int segment = 0; segment < 2 * kept; segment++) {
             liveBlocks.add(segment, 1);
             liveBlocks.forget(segment - kept);
         }
-        assertThat(liveBlocks.bytes()).isLessThan(2 << 20);
+        assertThat(liveBlocks.bytes()).isLessThan(3 << 20);
+        assertThat(visited()).hasSize(kept);
     }
 
     @Test
@@ -49,13 +55,9 @@ class LiveBlocksTest {
             liveBlocks.forget(gone);
             counts.merge(changed, gain, Integer::sum);
             counts.remove(gone);
-            assertThat(liveBlocks.emptiest(4))
-                    .isEqualTo(
-                            counts.keySet().stream()
-                                    .filter(each -> counts.get(each) <= 4)
-                                    .sorted(Comparator.comparing(counts::get))
-                                    .mapToLong(each -> each)
-                                    .toArray());
+            Map<Long, Integer> expected = new TreeMap<>(counts);
+            expected.replaceAll((segment, blocks) -> Math.max(0, blocks));
+            assertThat(visited()).isEqualTo(expected);
             assertThat(liveBlocks.total())
                     .isEqualTo(counts.values().stream().mapToLong(each -> each).sum());
         }

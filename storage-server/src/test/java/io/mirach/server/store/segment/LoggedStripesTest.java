@@ -80,7 +80,8 @@ class LoggedStripesTest {
         assertThat(liveBlocks.count(OLD.segment())).isEqualTo(1);
 
         commit(NEW, () -> {});
-        assertThat(liveBlocks.emptiest(1)).containsExactly(OLD.segment(), NEW.segment());
+        assertThat(liveBlocks.count(OLD.segment())).isZero();
+        assertThat(liveBlocks.count(NEW.segment())).isEqualTo(1);
         assertThat(liveBlocks.total()).isEqualTo(1);
     }
 

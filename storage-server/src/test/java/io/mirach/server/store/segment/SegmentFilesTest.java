@@ -172,7 +172,7 @@ class SegmentFilesTest {
 
     private static void delete(KeptSegments kept, long segment) {
         try {
-            kept.delete(List.of(segment));
+            kept.delete(List.of(segment), true);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

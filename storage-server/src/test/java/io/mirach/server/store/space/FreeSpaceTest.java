@@ -1,0 +1,73 @@
+package io.mirach.server.store.space;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mirach.protocol.cluster.WriteGate;
+import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class FreeSpaceTest {
+    private static final long MIB = 1 << 20;
+
+    private final AtomicLong usable = new AtomicLong();
+    private final FreeSpace space =
+            TestDisks.of(Path.of("disk"), usable::get, 256 * MIB, 512 * MIB);
+
+    @BeforeEach
+    void stopItsTimer() {
+        space.close();
+    }
+
+    private void measure(long mebibytes) {
+        usable.set(mebibytes * MIB);
+        space.cleanerBytes();
+    }
+
+    @Test
+    void grantsAddUpUntilTheyAreMeasuredAndLeaveTheCleanerItsReserve() {
+        measure(200);
+        assertThat(space.grant(Claim.BULK, 72 * MIB)).isTrue();
+        assertThat(space.grant(Claim.BULK, 1)).isFalse();
+        assertThat(space.grant(Claim.ESSENTIAL, 112 * MIB)).isTrue();
+        space.endInterval();
+        assertThat(space.grant(Claim.ESSENTIAL, 1)).isFalse();
+        assertThat(space.spend(13 * MIB, () -> {})).isFalse();
+        assertThat(space.spend(12 * MIB, () -> {})).isTrue();
+        space.endInterval();
+        assertThat(space.grant(Claim.BULK, 72 * MIB)).isTrue();
+    }
+
+    @Test
+    void whatTheCleanerSpendsIsGrantedToNobodyElse() {
+        measure(200);
+        assertThat(space.spend(72 * MIB, () -> assertThat(space.grant(Claim.BULK, 1)).isFalse()))
+                .isTrue();
+        assertThat(space.grant(Claim.BULK, 1)).isTrue();
+    }
+
+    @Test
+    void writersWaitForACleanerThatIsFarBehindBeforeSpaceIsScarce() {
+        space.expect(new Garbage(3000 * MIB, 0));
+        measure(1300);
+        assertThat(space.gate()).isEqualTo(WriteGate.OPEN);
+        measure(1200);
+        assertThat(space.gate()).isEqualTo(WriteGate.WAIT);
+    }
+
+    @Test
+    void writesAreRefusedIfTooLittleCanBeFreedOrNothingIsFreedForLong() {
+        measure(200);
+        space.expect(new Garbage(30 * MIB, 20 * MIB));
+        assertThat(space.gate()).isEqualTo(WriteGate.FULL);
+        space.expect(new Garbage(30 * MIB, 30 * MIB));
+        assertThat(space.gate()).isEqualTo(WriteGate.WAIT);
+        IntStream.range(0, FreeSpace.PATIENT_INTERVALS).forEach(i -> space.endInterval());
+        measure(200);
+        assertThat(space.gate()).isEqualTo(WriteGate.FULL);
+        measure(208);
+        assertThat(space.gate()).isEqualTo(WriteGate.WAIT);
+    }
+}
