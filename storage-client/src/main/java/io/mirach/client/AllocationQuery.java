@@ -162,7 +162,7 @@ final class AllocationQuery {
 
         @Override
         public Optional<MirachException> abandoned() {
-            return life.endedBy().or(base::missing);
+            return calls.unwanted().or(base::missing);
         }
 
         @Override

@@ -5,6 +5,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 
 /**
@@ -25,6 +26,8 @@ final class IoThrottle {
 
     private static final long NANOS_PER_SECOND = 1_000_000_000L;
     private static final long NANOS_PER_MS = 1_000_000L;
+    // As many as an NVMe controller has commands. Turns that are never used must not add up.
+    private static final int MAX_TURNS_TAKEN = 512;
 
     private final Timer timer;
     private final LongSupplier nanoClock;
@@ -66,30 +69,111 @@ final class IoThrottle {
         limit(IoLimits.NONE, true);
     }
 
-    /** Runs {@code go} when a read of so many bytes may go: at once, or later on the timer. */
-    void read(long bytes, Runnable go) {
-        pass(reads, bytes, go);
+    Entrance reads(Requester requester) {
+        return entrance(reads, requester);
     }
 
-    /** Runs {@code go} when a write that carries so many bytes may go, like {@link #read}. */
-    void write(long bytes, Runnable go) {
-        pass(writes, bytes, go);
+    Entrance writes(Requester requester) {
+        return entrance(writes, requester);
     }
 
-    private void pass(Lane lane, long bytes, Runnable go) {
-        if (open) {
-            go.run();
-            return;
+    private Entrance entrance(Lane lane, Requester requester) {
+        Entrance entrance = new Entrance(lane, requester);
+        requester.onCancel(entrance::withdraw);
+        return entrance;
+    }
+
+    /** Where the reads, or the writes, of one requester enter. */
+    final class Entrance implements Turns {
+        private final Lane lane;
+        private final Requester requester;
+        // The sizes of requests that have had their turn. Guarded by the throttle.
+        private final Queue<Long> taken = new ArrayDeque<>();
+
+        private Entrance(Lane lane, Requester requester) {
+            this.lane = lane;
+            this.requester = requester;
         }
-        List<Runnable> ready = new ArrayList<>();
-        synchronized (this) {
-            lane.waiting.add(new Waiting(bytes, go));
-            lane.letGo(ready);
+
+        /**
+         * Runs {@code go} when a request of so many bytes may go: immediately, or later on the
+         * timer. A cancelled request goes immediately and free of charge, in order to fail.
+         */
+        void pass(long bytes, Runnable go) {
+            if (open || useTurn(bytes)) {
+                go.run();
+            } else {
+                queue(bytes, go);
+            }
         }
-        ready.forEach(Runnable::run);
+
+        @Override
+        public boolean tryTake(long bytes) {
+            if (open) {
+                return true;
+            }
+            synchronized (IoThrottle.this) {
+                long now = nanoClock.getAsLong();
+                if (!lane.waiting.isEmpty() || lane.delayNanos(now) > 0) {
+                    return false;
+                }
+                lane.charge(bytes, now);
+                keepTurn(bytes);
+                return true;
+            }
+        }
+
+        @Override
+        public CompletableFuture<Void> take(long bytes) {
+            CompletableFuture<Void> turn = new CompletableFuture<>();
+            queue(
+                    bytes,
+                    () -> {
+                        keepTurn(bytes);
+                        turn.complete(null);
+                    });
+            return turn;
+        }
+
+        private void keepTurn(long bytes) {
+            synchronized (IoThrottle.this) {
+                if (taken.size() == MAX_TURNS_TAKEN) {
+                    taken.remove();
+                }
+                taken.add(bytes);
+            }
+        }
+
+        private boolean useTurn(long bytes) {
+            synchronized (IoThrottle.this) {
+                return taken.remove(bytes);
+            }
+        }
+
+        private void queue(long bytes, Runnable go) {
+            List<Runnable> ready = new ArrayList<>();
+            synchronized (IoThrottle.this) {
+                if (requester.isCancelled()) {
+                    ready.add(go);
+                } else {
+                    lane.waiting.add(new Waiting(this, bytes, go));
+                    lane.letGo(ready);
+                }
+            }
+            ready.forEach(Runnable::run);
+        }
+
+        private void withdraw() {
+            List<Waiting> own;
+            synchronized (IoThrottle.this) {
+                own = lane.waiting.stream().filter(each -> each.from() == this).toList();
+                lane.waiting.removeIf(each -> each.from() == this);
+            }
+            own.forEach(each -> each.go().run());
+        }
     }
 
-    private record Waiting(long bytes, Runnable go) {}
+    private record Waiting(Entrance from, long bytes, Runnable go) {}
 
     /** Guarded by the throttle. */
     private final class Lane {
@@ -105,17 +189,25 @@ final class IoThrottle {
             bytes.limit(bytesPerSecond, burstMs * NANOS_PER_MS, now);
         }
 
+        long delayNanos(long now) {
+            return Math.max(requests.delayNanos(now), bytes.delayNanos(now));
+        }
+
+        void charge(long requestBytes, long now) {
+            requests.charge(1, now);
+            bytes.charge(requestBytes, now);
+        }
+
         void letGo(List<Runnable> ready) {
             long now = nanoClock.getAsLong();
             while (!waiting.isEmpty()) {
-                long delayNanos = Math.max(requests.delayNanos(now), bytes.delayNanos(now));
+                long delayNanos = delayNanos(now);
                 if (delayNanos > 0) {
                     await(now + delayNanos, now);
                     return;
                 }
                 Waiting next = waiting.remove();
-                requests.charge(1, now);
-                bytes.charge(next.bytes(), now);
+                charge(next.bytes(), now);
                 ready.add(next.go());
             }
         }

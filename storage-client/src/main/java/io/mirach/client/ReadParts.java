@@ -60,7 +60,7 @@ final class ReadParts {
 
         @Override
         public Optional<MirachException> abandoned() {
-            return life.endedBy();
+            return calls.unwanted();
         }
 
         @Override

@@ -1,5 +1,6 @@
 package io.mirach.client;
 
+import io.mirach.client.transport.Slices;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.CompositeByteBuf;
@@ -17,7 +18,8 @@ final class ReadResult {
 
     /** Takes ownership of {@code bytes}. */
     void set(int index, ByteBuf bytes) {
-        parts[index] = bytes;
+        // One of several parts may wait long for the others.
+        parts[index] = parts.length == 1 ? bytes : Slices.compact(bytes);
     }
 
     /** All parts as one buffer, uncopied; the caller owns it. */

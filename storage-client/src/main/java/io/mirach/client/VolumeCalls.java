@@ -49,6 +49,7 @@ final class VolumeCalls {
     private final MapFollower map;
     private final EventExecutor timer;
     private final RoutingConfig config;
+    private final Requester requester;
 
     VolumeCalls(
             VolumeLife life,
@@ -56,11 +57,36 @@ final class VolumeCalls {
             MapFollower map,
             EventExecutor timer,
             RoutingConfig config) {
+        this(life, routing, map, timer, config, new Requester());
+    }
+
+    private VolumeCalls(
+            VolumeLife life,
+            ClusterRouting routing,
+            MapFollower map,
+            EventExecutor timer,
+            RoutingConfig config,
+            Requester requester) {
+        this.requester = requester;
         this.life = life;
         this.routing = routing;
         this.map = map;
         this.timer = timer;
         this.config = config;
+    }
+
+    VolumeCalls forRequester(Requester other) {
+        return new VolumeCalls(life, routing, map, timer, config, other);
+    }
+
+    Requester requester() {
+        return requester;
+    }
+
+    /** Why a request that has had no effect so far is not to be sent, if so. */
+    Optional<MirachException> unwanted() {
+        Optional<MirachException> ended = life.endedBy();
+        return ended.isPresent() ? ended : requester.cancellation();
     }
 
     VolumeLife life() {

@@ -38,6 +38,20 @@ public interface VolumeIo {
     /** From now on, tells these, and no others. */
     default void tell(Waits waits) {}
 
+    /** The same volume, for requests that {@link Requester#cancel} cancels wherever they wait. */
+    default VolumeIo forRequester(Requester requester) {
+        return this;
+    }
+
+    default Turns readTurns() {
+        return Turns.UNLIMITED;
+    }
+
+    /** For writes, zeroings and discards. */
+    default Turns writeTurns() {
+        return Turns.UNLIMITED;
+    }
+
     /** {@code VOLUME} or {@code VOLUME@SNAPSHOT}. */
     String name();
 

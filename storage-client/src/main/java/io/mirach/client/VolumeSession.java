@@ -1,26 +1,21 @@
 package io.mirach.client;
 
-import io.mirach.client.InFlight.Generation;
+import io.mirach.client.SessionState.Operation;
 import io.mirach.client.routing.ExtentMapper;
 import io.mirach.client.routing.ExtentMapper.Part;
 import io.mirach.model.Block;
 import io.mirach.model.BlockRange;
 import io.mirach.model.IoLimits;
 import io.mirach.protocol.ErrorCode;
-import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.util.concurrent.EventExecutor;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -41,20 +36,10 @@ class VolumeSession implements VolumeIo {
     private final AllocationQuery allocations;
     private final Zeroing zeroing;
     private final ByteBufAllocator allocator;
-    private final EventExecutor timer;
-    private final Duration requestTimeout;
-
-    private final ByteBudget budget;
-    private final long maxBytesQueued;
-    private final int maxRequests;
-    private final AtomicInteger requests = new AtomicInteger();
-    private final AtomicLong bytesQueued = new AtomicLong();
-    private final InFlight allInFlight = new InFlight();
-    private final InFlight writesInFlight = new InFlight();
-    private final Set<Operation<?>> operations = ConcurrentHashMap.newKeySet();
-    private final AbandonedWrites abandoned;
-    private final IoThrottle throttle;
-    private volatile Waits waits = Waits.NONE;
+    private final VolumeCalls calls;
+    private final SessionState state;
+    private final IoThrottle.Entrance readLimits;
+    private final IoThrottle.Entrance writeLimits;
 
     /**
      * @param abandonedBytes data of writes that were given up, over all volumes of the client
@@ -65,99 +50,46 @@ class VolumeSession implements VolumeIo {
             ByteBufAllocator allocator,
             EventExecutor timer,
             AtomicLong abandonedBytes) {
+        this(calls, new SessionState(calls.life(), config, timer, abandonedBytes), allocator);
+    }
+
+    private VolumeSession(VolumeCalls calls, SessionState state, ByteBufAllocator allocator) {
+        this.calls = calls;
+        this.state = state;
         this.life = calls.life();
         this.mapper = new ExtentMapper(life.volume().extentBytes());
-        this.writes = new WriteParts(calls, allocator);
+        this.writes = new WriteParts(calls, state.windows, allocator);
         this.reads = new ReadParts(calls, allocator);
         this.allocations = new AllocationQuery(calls, allocator);
         this.allocator = allocator;
-        this.timer = timer;
-        this.requestTimeout = config.requestTimeout();
-        this.abandoned = new AbandonedWrites(abandonedBytes);
-        this.budget = new ByteBudget(config.maxBytesInFlight());
-        this.zeroing = new Zeroing(mapper, writes, allocations, budget);
-        this.maxBytesQueued = config.maxBytesQueued();
-        this.maxRequests = config.maxRequests();
-        this.throttle = new IoThrottle(this::runLater, System::nanoTime);
-        life.onEnd(
-                reason -> {
-                    operations.forEach(operation -> operation.fail(reason));
-                    throttle.lift();
-                });
+        this.zeroing = new Zeroing(mapper, writes, allocations, state.budget);
+        this.readLimits = state.throttle.reads(calls.requester());
+        this.writeLimits = state.throttle.writes(calls.requester());
+    }
+
+    @Override
+    public final VolumeIo forRequester(Requester requester) {
+        return new VolumeSession(calls.forRequester(requester), state, allocator);
+    }
+
+    @Override
+    public final Turns readTurns() {
+        return readLimits;
+    }
+
+    @Override
+    public final Turns writeTurns() {
+        return writeLimits;
     }
 
     @Override
     public final void tell(Waits newWaits) {
-        waits = newWaits;
+        state.waits = newWaits;
     }
 
     /** Has requests keep to these limits, those that wait already too. */
     final void limit(IoLimits limits) {
-        throttle.limit(limits);
-    }
-
-    private void runLater(Runnable task, long delayNanos) {
-        try {
-            timer.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
-        } catch (RejectedExecutionException closing) {
-            // The client is closed, and so is each session.
-            throttle.lift();
-        }
-    }
-
-    /**
-     * A request from its admission until nothing of it is on its way any more. It is counted in
-     * before it is checked, so that a detach or an end at that moment either sees it or is seen.
-     */
-    private final class Operation<T> {
-        private final CompletableFuture<T> result = new CompletableFuture<>();
-        private final AtomicBoolean told = new AtomicBoolean();
-        private final long begunNanos = System.nanoTime();
-        private final long queuedBytes;
-        private final Generation generation = allInFlight.begin();
-        private final Optional<Generation> writeGeneration;
-
-        Operation(long queuedBytes, boolean isWrite) {
-            this.queuedBytes = queuedBytes;
-            this.writeGeneration = isWrite ? Optional.of(writesInFlight.begin()) : Optional.empty();
-            requests.incrementAndGet();
-            bytesQueued.addAndGet(queuedBytes);
-            operations.add(this);
-        }
-
-        /** False if the caller was told something else before; then it does not get the value. */
-        boolean succeed(T value) {
-            return tell(() -> result.complete(value));
-        }
-
-        void fail(Throwable failure) {
-            tell(() -> result.completeExceptionally(FutureFailure.cause(failure)));
-        }
-
-        private boolean tell(Runnable outcome) {
-            if (!told.compareAndSet(false, true)) {
-                return false;
-            }
-            operations.remove(this);
-            outcome.run();
-            // Only now: a flush that waited for this write completes after it.
-            writeGeneration.ifPresent(writesInFlight::end);
-            return true;
-        }
-
-        /** Nothing of it is left. */
-        void settle() {
-            requests.decrementAndGet();
-            bytesQueued.addAndGet(-queuedBytes);
-            allInFlight.end(generation);
-        }
-
-        /** The outcome is known without anything having been sent. */
-        CompletableFuture<T> endAtOnce(Optional<MirachException> refusal, T value) {
-            settle();
-            refusal.ifPresentOrElse(this::fail, () -> succeed(value));
-            return result;
-        }
+        state.throttle.limit(limits);
     }
 
     @Override
@@ -177,7 +109,7 @@ class VolumeSession implements VolumeIo {
 
     @Override
     public final CompletableFuture<ByteBuf> read(long offsetBytes, int lengthBytes) {
-        Operation<ByteBuf> operation = new Operation<>(0, false);
+        Operation<ByteBuf> operation = state.begin(0, false);
         Optional<MirachException> refusal =
                 refusal(offsetBytes, lengthBytes, MAX_REQUEST_BYTES, false);
         if (refusal.isPresent() || lengthBytes == 0) {
@@ -190,16 +122,16 @@ class VolumeSession implements VolumeIo {
                         offsetBytes + lengthBytes,
                         mapper::firstPart,
                         Part::lengthBytes,
-                        budget,
+                        state.budget,
                         (part, index) ->
                                 reads.read(part).thenAccept(bytes -> parts.set(index, bytes)));
-        throttle.read(lengthBytes, () -> startRead(operation, run, parts));
+        readLimits.pass(lengthBytes, () -> startRead(operation, run, parts));
         return operation.result;
     }
 
     private void startRead(Operation<ByteBuf> operation, PartRun run, ReadResult parts) {
         limitTime(operation, () -> {});
-        waits.read(System.nanoTime() - operation.begunNanos);
+        state.waits.read(System.nanoTime() - operation.begunNanos);
         run.start()
                 .whenComplete(
                         (ok, failure) -> {
@@ -219,7 +151,7 @@ class VolumeSession implements VolumeIo {
     @Override
     public final CompletableFuture<Void> write(long offsetBytes, ByteBuf data) {
         int lengthBytes = data.readableBytes();
-        Operation<Void> operation = new Operation<>(lengthBytes, true);
+        Operation<Void> operation = state.begin(lengthBytes, true);
         Optional<MirachException> refusal =
                 refusal(offsetBytes, lengthBytes, MAX_REQUEST_BYTES, true);
         if (refusal.isPresent() || lengthBytes == 0) {
@@ -234,7 +166,7 @@ class VolumeSession implements VolumeIo {
                         endBytes,
                         mapper::firstPart,
                         Part::lengthBytes,
-                        budget,
+                        state.budget,
                         (part, index) -> {
                             int from = start + (int) (part.offsetBytes() - offsetBytes);
                             ByteBuf bytes = data.retainedSlice(from, part.lengthBytes());
@@ -246,7 +178,7 @@ class VolumeSession implements VolumeIo {
     @Override
     public final CompletableFuture<Void> writeZeroes(
             long offsetBytes, long lengthBytes, boolean keepAllocated) {
-        Operation<Void> operation = new Operation<>(0, true);
+        Operation<Void> operation = state.begin(0, true);
         Optional<MirachException> refusal = refusal(offsetBytes, lengthBytes, Long.MAX_VALUE, true);
         if (refusal.isPresent() || lengthBytes == 0) {
             return operation.endAtOnce(refusal, null);
@@ -261,7 +193,7 @@ class VolumeSession implements VolumeIo {
                         endBytes,
                         mapper::firstPart,
                         Part::lengthBytes,
-                        budget,
+                        state.budget,
                         (part, index) ->
                                 writes.write(part, ZeroBytes.of(part.lengthBytes()), true));
         long chargedBytes = Math.min(lengthBytes, MAX_REQUEST_BYTES);
@@ -270,7 +202,7 @@ class VolumeSession implements VolumeIo {
 
     @Override
     public final CompletableFuture<Void> discard(long offsetBytes, long lengthBytes) {
-        Operation<Void> operation = new Operation<>(0, true);
+        Operation<Void> operation = state.begin(0, true);
         Optional<MirachException> refusal = refusal(offsetBytes, lengthBytes, Long.MAX_VALUE, true);
         if (refusal.isPresent()) {
             return operation.endAtOnce(refusal, null);
@@ -307,7 +239,7 @@ class VolumeSession implements VolumeIo {
             long chargedBytes,
             Supplier<CompletableFuture<Void>> run,
             Runnable cleanUp) {
-        throttle.write(
+        writeLimits.pass(
                 chargedBytes, () -> startChange(operation, offsetBytes, endBytes, run, cleanUp));
         return operation.result;
     }
@@ -318,18 +250,20 @@ class VolumeSession implements VolumeIo {
             long endBytes,
             Supplier<CompletableFuture<Void>> run,
             Runnable cleanUp) {
-        waits.changed(System.nanoTime() - operation.begunNanos);
+        state.waits.changed(System.nanoTime() - operation.begunNanos);
         CompletableFuture<Void> settled = new CompletableFuture<>();
         // Known as abandoned before its caller is told so: the caller may write again at once.
         limitTime(
                 operation,
-                () -> abandoned.add(offsetBytes, endBytes, operation.queuedBytes, settled));
-        CompletableFuture<Void> ended =
-                abandoned.isEmpty()
-                        ? run.get()
-                        : abandoned
+                () -> state.abandoned.add(offsetBytes, endBytes, operation.queuedBytes, settled));
+        CompletableFuture<Void> ready =
+                state.abandoned.isEmpty()
+                        ? calls.requester().check()
+                        : state.abandoned
                                 .clear(offsetBytes, endBytes)
-                                .thenCompose(nothingInTheWay -> run.get());
+                                .thenCompose(nothingInTheWay -> calls.requester().check());
+        CompletableFuture<Void> ended =
+                ready.isDone() ? run.get() : ready.thenCompose(checked -> run.get());
         ended.whenComplete(
                 (ok, failure) -> {
                     cleanUp.run();
@@ -350,7 +284,7 @@ class VolumeSession implements VolumeIo {
             return CompletableFuture.failedFuture(refusal.get());
         }
         // What was acknowledged is durable already; this also waits for what is on its way.
-        CompletableFuture<Void> written = writesInFlight.barrier();
+        CompletableFuture<Void> written = state.writesInFlight.barrier();
         if (written.isDone()) {
             return written.copy();
         }
@@ -388,7 +322,7 @@ class VolumeSession implements VolumeIo {
             long lengthBytes,
             int maxRuns,
             Function<BlockRange, CompletableFuture<T>> query) {
-        Operation<T> operation = new Operation<>(0, false);
+        Operation<T> operation = state.begin(0, false);
         Optional<MirachException> refusal =
                 lengthBytes == 0 || maxRuns < 1
                         ? refused(
@@ -419,8 +353,8 @@ class VolumeSession implements VolumeIo {
 
     /** Completes once nothing that has begun is on its way any more. Limits hold no longer. */
     final CompletableFuture<Void> settled() {
-        throttle.lift();
-        return allInFlight.barrier();
+        state.throttle.lift();
+        return state.allInFlight.barrier();
     }
 
     /** Why a request is refused at once; empty if it may go on. */
@@ -445,14 +379,14 @@ class VolumeSession implements VolumeIo {
                     ErrorCode.INVALID_ARGUMENT,
                     "a request of " + lengthBytes + " bytes; at most " + maxBytes);
         }
-        if (isWrite && abandoned.isFull()) {
+        if (isWrite && state.abandoned.isFull()) {
             return refused(
                     ErrorCode.TIMEOUT,
                     "writes that were not answered in time are still on their way, and hold "
                             + (AbandonedWrites.MAX_BYTES >> 20)
                             + " MiB");
         }
-        if (requests.get() > maxRequests || bytesQueued.get() > maxBytesQueued) {
+        if (state.isOverfull()) {
             return refused(
                     ErrorCode.BACK_PRESSURED, "too many requests to volume " + name() + " already");
         }
@@ -469,6 +403,7 @@ class VolumeSession implements VolumeIo {
      * @param beforeGivingUp runs before its caller is told
      */
     private void limitTime(Operation<?> operation, Runnable beforeGivingUp) {
+        Duration requestTimeout = state.config.requestTimeout();
         if (requestTimeout.isZero()) {
             return;
         }
@@ -486,7 +421,8 @@ class VolumeSession implements VolumeIo {
                     operation.fail(late);
                 };
         try {
-            var timeout = timer.schedule(giveUp, requestTimeout.toNanos(), TimeUnit.NANOSECONDS);
+            var timeout =
+                    state.timer.schedule(giveUp, requestTimeout.toNanos(), TimeUnit.NANOSECONDS);
             operation.result.whenComplete((value, failure) -> timeout.cancel(false));
         } catch (RejectedExecutionException closing) {
             operation.fail(new MirachException(ErrorCode.SHUTTING_DOWN, "client is closed"));

@@ -2,7 +2,6 @@ package io.mirach.client;
 
 import io.mirach.client.routing.ExtentMapper.Part;
 import io.mirach.model.PlacementGroupId;
-import io.mirach.model.Slot;
 import io.mirach.model.Volume;
 import io.mirach.protocol.Checksum;
 import io.mirach.protocol.MirachException;
@@ -26,15 +25,16 @@ final class WriteParts {
     private final VolumeCalls calls;
     private final VolumeLife life;
     private final ByteBufAllocator allocator;
-    private final SlotWindow[] windows = new SlotWindow[Slot.COUNT];
+    private final SlotWindow[] windows;
 
-    WriteParts(VolumeCalls calls, ByteBufAllocator allocator) {
+    /**
+     * @param windows of the attachment, one for each slot
+     */
+    WriteParts(VolumeCalls calls, SlotWindow[] windows, ByteBufAllocator allocator) {
         this.calls = calls;
         this.life = calls.life();
+        this.windows = windows;
         this.allocator = allocator;
-        for (int i = 0; i < windows.length; i++) {
-            windows[i] = new SlotWindow();
-        }
     }
 
     /**
@@ -115,7 +115,9 @@ final class WriteParts {
 
         @Override
         public Optional<MirachException> abandoned() {
-            return life.endedBy();
+            // After an attempt with an unknown outcome, only an answer ensures that none lands
+            // later.
+            return unsettled ? life.endedBy() : calls.unwanted();
         }
 
         @Override

@@ -1,5 +1,6 @@
 package io.mirach.gateway;
 
+import io.mirach.client.Turns;
 import io.mirach.client.VolumeIo;
 import io.netty.buffer.ByteBuf;
 import java.util.concurrent.CompletableFuture;
@@ -15,6 +16,16 @@ abstract class ForwardingVolume implements VolumeIo {
     @Override
     public void tell(Waits waits) {
         volume.tell(waits);
+    }
+
+    @Override
+    public Turns readTurns() {
+        return volume.readTurns();
+    }
+
+    @Override
+    public Turns writeTurns() {
+        return volume.writeTurns();
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.mirach.gateway;
 
 import com.codahale.metrics.Counter;
 import com.codahale.metrics.Timer;
+import io.mirach.client.Requester;
 import io.mirach.client.VolumeIo;
 import io.mirach.metrics.ChangingGauges;
 import io.mirach.metrics.Metrics;
@@ -98,7 +99,7 @@ final class GatewayMetrics {
 
     VolumeIo measured(VolumeIo volume) {
         volume.tell(new Waiting(volume.name()));
-        return new MeasuredVolume(volume);
+        return new MeasuredVolume(volume, new Requester());
     }
 
     /** What of a volume's requests is spent here, as a stage beside those that nodes measure. */
@@ -139,8 +140,10 @@ final class GatewayMetrics {
         private final Timer time;
         private final Counter bytes;
         private final Counter failures;
+        private final Requester requester;
 
-        Requests(String volume, Operation operation) {
+        Requests(String volume, Operation operation, Requester requester) {
+            this.requester = requester;
             String[] labels = {
                 "volume", volume, "operation", operation.name().toLowerCase(Locale.ROOT)
             };
@@ -166,7 +169,7 @@ final class GatewayMetrics {
             return answer.whenComplete(
                     (done, failure) -> {
                         time.update(System.nanoTime() - begunNanos, TimeUnit.NANOSECONDS);
-                        if (failure != null) {
+                        if (failure != null && !requester.isCancelled()) {
                             failures.inc();
                         }
                     });
@@ -179,12 +182,17 @@ final class GatewayMetrics {
         private final Requests discards;
         private final Requests flushes;
 
-        MeasuredVolume(VolumeIo volume) {
+        MeasuredVolume(VolumeIo volume, Requester requester) {
             super(volume);
-            this.reads = new Requests(volume.name(), Operation.READ);
-            this.writes = new Requests(volume.name(), Operation.WRITE);
-            this.discards = new Requests(volume.name(), Operation.DISCARD);
-            this.flushes = new Requests(volume.name(), Operation.FLUSH);
+            this.reads = new Requests(volume.name(), Operation.READ, requester);
+            this.writes = new Requests(volume.name(), Operation.WRITE, requester);
+            this.discards = new Requests(volume.name(), Operation.DISCARD, requester);
+            this.flushes = new Requests(volume.name(), Operation.FLUSH, requester);
+        }
+
+        @Override
+        public VolumeIo forRequester(Requester requester) {
+            return new MeasuredVolume(volume.forRequester(requester), requester);
         }
 
         @Override

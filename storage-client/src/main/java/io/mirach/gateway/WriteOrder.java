@@ -1,5 +1,6 @@
 package io.mirach.gateway;
 
+import io.mirach.client.Requester;
 import io.mirach.client.VolumeIo;
 import io.mirach.nbd.ClientPresence;
 import io.netty.buffer.ByteBuf;
@@ -140,7 +141,7 @@ final class WriteOrder {
 
     private final class Connection extends ForwardingVolume {
         private final ClientPresence client;
-        private final long id = connections;
+        private final long id;
         // Guarded by the order, as all below.
         private int underWay;
         // The client has outlived the other connections' writes, and their beginnings, up to these.
@@ -153,6 +154,24 @@ final class WriteOrder {
         private Connection(VolumeIo volume, ClientPresence client) {
             super(volume);
             this.client = client;
+            this.id = connections;
+        }
+
+        private Connection(VolumeIo volume, Connection unused) {
+            super(volume);
+            this.client = unused.client;
+            this.id = unused.id;
+            this.knownNumber = unused.knownNumber;
+            this.knownConnections = unused.knownConnections;
+            this.precedingWriteNanos = unused.precedingWriteNanos;
+        }
+
+        /** To be used in place of this connection, before its first request. */
+        @Override
+        public VolumeIo forRequester(Requester requester) {
+            synchronized (WriteOrder.this) {
+                return new Connection(volume.forRequester(requester), this);
+            }
         }
 
         /** A client may send requests without waiting for the end of its handshake. */

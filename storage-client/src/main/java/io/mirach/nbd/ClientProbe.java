@@ -114,12 +114,16 @@ final class ClientProbe {
     }
 
     private boolean isAcknowledged(EpollTcpInfo tcp) {
-        if (tcp.state() != TCP_ESTABLISHED && tcp.state() != TCP_CLOSE_WAIT) {
+        if (isReset(tcp)) {
             channel.close();
             return false;
         }
         // Bytes that wait for the client's window do not count as unacknowledged.
         long sinceMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begunNanos);
         return tcp.unacked() == 0 && tcp.lastDataSent() <= sinceMs + TICK_MS;
+    }
+
+    static boolean isReset(EpollTcpInfo tcp) {
+        return tcp.state() != TCP_ESTABLISHED && tcp.state() != TCP_CLOSE_WAIT;
     }
 }

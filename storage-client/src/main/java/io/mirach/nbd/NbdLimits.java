@@ -12,8 +12,7 @@ import java.util.Objects;
  * @param handshakeTimeout longest time between two whole options
  * @param maxInFlightRequests of one connection, counted until the reply is in the socket; further
  *     ones are not read
- * @param maxInFlightBytes payload of one connection's requests and replies beyond what is lent, at
- *     least 32 MiB
+ * @param maxInFlightBytes payload of one connection's requests and replies, at least 32 MiB
  * @param memoryBytes payload over all connections. Half of it is lent without waiting, to each
  *     connection the less the less is left, so that small requests never wait for other
  *     connections; the other half is a pool that large ones queue for

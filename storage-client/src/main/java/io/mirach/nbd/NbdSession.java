@@ -174,7 +174,7 @@ public final class NbdSession extends ChannelInboundHandlerAdapter {
                 releaseInput();
             }
         }
-        if (!inputOver) {
+        if (!inputOver && ctx.channel().isOpen()) {
             ctx.channel().config().setAutoRead(!blocked);
         }
     }
@@ -325,6 +325,7 @@ public final class NbdSession extends ChannelInboundHandlerAdapter {
                 inputEnding = true;
                 inputOver = true;
                 advance();
+                phase.onInputShutdown();
             }
         }
         context.fireUserEventTriggered(event);
@@ -341,7 +342,9 @@ public final class NbdSession extends ChannelInboundHandlerAdapter {
      * By the close future: a channel that is not registered is not told that it became inactive.
      */
     private void onClosed() {
-        discardInput();
+        if (discarding || phase == null || !phase.keepsInput(input)) {
+            discardInput();
+        }
         if (linger != null) {
             linger.cancel(false);
         }

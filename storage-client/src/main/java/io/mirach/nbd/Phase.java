@@ -19,6 +19,17 @@ interface Phase {
     /** The client will send nothing more, but may still read. */
     void onInputEnd();
 
+    /** The client has ended its side, perhaps behind bytes that are yet to be consumed. */
+    default void onInputShutdown() {}
+
+    /**
+     * Asked before {@link #onInactive}: whether the phase still consumes these bytes, which it
+     * borrows.
+     */
+    default boolean keepsInput(Iterable<ByteBuf> input) {
+        return false;
+    }
+
     /** The channel takes bytes again. */
     void onWritable();
 

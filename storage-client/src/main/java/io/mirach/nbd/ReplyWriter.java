@@ -157,6 +157,10 @@ final class ReplyWriter {
                 .addListener(sent -> closeOnFailure(sent.isSuccess()));
     }
 
+    int aheadBytes() {
+        return aheadBytes;
+    }
+
     private ByteBuf unsent(ByteBuf replies) {
         replies.skipBytes(aheadBytes);
         aheadBytes = 0;

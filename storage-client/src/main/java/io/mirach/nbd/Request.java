@@ -52,14 +52,17 @@ final class Request extends Reservation {
     }
 
     /**
-     * For its payload, or that of its reply.
+     * For its payload, that of its reply, or its parts.
      *
      * @param contexts how many a BLOCK_STATUS is answered for
      */
     long memoryBytes(int contexts) {
         return switch (type) {
             case NbdProtocol.CMD_READ, NbdProtocol.CMD_WRITE -> lengthBytes;
-            case NbdProtocol.CMD_BLOCK_STATUS -> BlockStatus.maxReplyBytes(lengthBytes, contexts);
+            case NbdProtocol.CMD_BLOCK_STATUS ->
+                    BlockStatus.maxReplyBytes(lengthBytes, contexts)
+                            + contexts * bytesForRange(lengthBytes);
+            case NbdProtocol.CMD_TRIM, NbdProtocol.CMD_WRITE_ZEROES -> bytesForRange(lengthBytes);
             case NbdProtocol.CMD_CACHE -> Math.min(lengthBytes, Prefetch.STEP_BYTES);
             default -> 0;
         };

@@ -174,7 +174,7 @@ final class RequestReader {
 
     /** Returns whether a request waited for memory and has it now: then reading can go on. */
     boolean retryMemory() {
-        if (state != State.MEMORY || !memory.takeGrant(current)) {
+        if (state != State.MEMORY || !memory.reserve(current)) {
             return false;
         }
         admit();
@@ -203,6 +203,45 @@ final class RequestReader {
         if (current != null) {
             memory.release(takeCurrent());
         }
+    }
+
+    /** Whether the bytes that are yet to be consumed lead to a DISC. Borrows them. */
+    boolean findsGoodbye(Iterable<ByteBuf> input) {
+        if (isStopped()) {
+            return false;
+        }
+        long payloadBytes =
+                switch (state) {
+                    case MEMORY -> current.hasPayload ? current.lengthBytes : 0;
+                    case PAYLOAD -> payload.remainingBytes();
+                    case SKIP -> skipBytes;
+                    case HEADER, OVER -> 0;
+                };
+        ByteBuf next = Unpooled.buffer().writeBytes(header.duplicate());
+        for (ByteBuf bytes : input) {
+            ByteBuf in = bytes.duplicate();
+            while (in.isReadable()) {
+                int step = (int) Math.min(payloadBytes, in.readableBytes());
+                in.skipBytes(step);
+                payloadBytes -= step;
+                next.writeBytes(
+                        in,
+                        Math.min(style.requestBytes() - next.readableBytes(), in.readableBytes()));
+                if (next.readableBytes() == style.requestBytes()) {
+                    int magic = next.readInt();
+                    Request request = style.readRequest(next);
+                    next.clear();
+                    payloadBytes = request.hasPayload ? request.lengthBytes : 0;
+                    if (magic != style.requestMagic() || payloadBytes < 0) {
+                        return false;
+                    }
+                    if (request.type == NbdProtocol.CMD_DISC) {
+                        return true;
+                    }
+                }
+            }
+        }
+        return false;
     }
 
     /** Refuses every request that begins from now on, with ESHUTDOWN. */

@@ -1,5 +1,7 @@
 package io.mirach.nbd;
 
+import io.mirach.client.Requester;
+import io.mirach.client.transport.Slices;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
@@ -22,6 +24,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The volume is given back as soon as no request can come any more and the volume has answered
  * all that came, also while the client has yet to take its replies.
+ *
+ * <p>If the connection closes without a DISC, the requests that have not started are cancelled.
  */
 // Confined to the session's event loop.
 final class Transmission implements Phase, RequestReader.Listener, ClientPresence {
@@ -34,6 +38,8 @@ final class Transmission implements Phase, RequestReader.Listener, ClientPresenc
     private final ReplyWriter writer;
     private final SessionMemory<Request> memory;
     private final RequestReader reader;
+    private final CloseCheck closeCheck;
+    private final Requester requester;
     private final FinishedRequests finished = new FinishedRequests();
 
     /** Read in full, and not yet answered in full. */
@@ -44,6 +50,9 @@ final class Transmission implements Phase, RequestReader.Listener, ClientPresenc
 
     /** The latest; null if there was none. */
     private ClientProbe probe;
+
+    /** The client has sent DISC, which the reader may have yet to reach. */
+    private boolean orderly;
 
     private boolean ending;
     private boolean hangingUp;
@@ -64,14 +73,23 @@ final class Transmission implements Phase, RequestReader.Listener, ClientPresenc
         this.ctx = ctx;
         this.export = export;
         RequestRules rules = new RequestRules(export.volume(), style, !contexts.isEmpty());
-        this.volume = new VolumeRequests(export.volume(), style, contexts, ctx.alloc());
         this.writer = new ReplyWriter(ctx, style, this::repliesSent);
+        this.closeCheck =
+                new CloseCheck(
+                        ctx.channel(),
+                        writer,
+                        this::maySendAhead,
+                        () -> !session.isBlocked() && !hasClientEnded());
+        this.requester = new Requester(closeCheck::beforeWrite);
+        this.volume =
+                new VolumeRequests(
+                        export.volume().forRequester(requester), style, contexts, ctx.alloc());
         this.memory =
                 new SessionMemory<>(
                         session.budget(),
                         session.limits().maxPooledBytesPerConnection(),
-                        request -> request.memoryBytes(contexts.size()),
-                        () -> ctx.executor().execute(this::retryMemory));
+                        volume,
+                        this::retryMemorySoon);
         this.reader =
                 new RequestReader(style, rules, memory, new PayloadCollector(ctx.alloc()), this);
         export.enter(ctx.channel().eventLoop(), this);
@@ -81,7 +99,11 @@ final class Transmission implements Phase, RequestReader.Listener, ClientPresenc
 
     /** Whether nothing comes any more but what was sent before. */
     private boolean hasClientEnded() {
-        return reader.isStopped() || session.isInputEnding();
+        return reader.isStopped() || session.isInputEnding() || inactive;
+    }
+
+    private boolean maySendAhead() {
+        return !orderly && !isProbing() && (atVolume > 0 || reader.hasIncomplete());
     }
 
     /** Runs a task unless the client has ended, and may have left requests behind. */
@@ -114,7 +136,7 @@ final class Transmission implements Phase, RequestReader.Listener, ClientPresenc
         }
         probe = new ClientProbe(ctx.channel(), writer, () -> atVolume > 0);
         probe.start();
-        probe.outcome().thenRunAsync(this::readOn, ctx.executor());
+        probe.outcome().whenCompleteAsync((there, gone) -> readOn(), ctx.executor());
         return probe.outcome();
     }
 
@@ -131,7 +153,11 @@ final class Transmission implements Phase, RequestReader.Listener, ClientPresenc
 
     @Override
     public boolean consume(ByteBuf in) {
-        return reader.consume(in);
+        boolean goesOn = reader.consume(in);
+        if (!goesOn) {
+            closeCheck.onReadingStopped();
+        }
+        return goesOn;
     }
 
     @Override
@@ -152,6 +178,7 @@ final class Transmission implements Phase, RequestReader.Listener, ClientPresenc
 
     @Override
     public void onGoodbye() {
+        orderly = true;
         goodbye();
     }
 
@@ -159,6 +186,15 @@ final class Transmission implements Phase, RequestReader.Listener, ClientPresenc
     public void onBroken(String error) {
         LOG.warn("closing {}: {}", ctx.channel(), error);
         ctx.close();
+        leaveWhenSettled();
+    }
+
+    private void retryMemorySoon() {
+        try {
+            ctx.executor().execute(this::retryMemory);
+        } catch (RejectedExecutionException ended) {
+            LOG.debug("{} has ended with the gateway", ctx.channel());
+        }
     }
 
     private void retryMemory() {
@@ -245,7 +281,10 @@ final class Transmission implements Phase, RequestReader.Listener, ClientPresenc
                     new MirachException(
                             ErrorCode.INTERNAL, "the volume answered " + lengthBytes + " bytes"));
         } else {
-            writer.data(request, data, () -> payloadSent(request));
+            writer.data(
+                    request,
+                    Slices.compactIfQueued(data, ctx.channel()),
+                    () -> payloadSent(request));
         }
         retryMemory();
     }
@@ -274,10 +313,11 @@ final class Transmission implements Phase, RequestReader.Listener, ClientPresenc
         boolean wasFull = isAtLimit();
         inFlight -= replies;
         lastProgressNanos = System.nanoTime();
+        closeCheck.onReplySent(lastProgressNanos);
         if (isIdle() && !inactive) {
             onIdle();
         }
-        if (wasFull && !inactive) {
+        if (wasFull) {
             session.resume();
         }
     }
@@ -357,6 +397,20 @@ final class Transmission implements Phase, RequestReader.Listener, ClientPresenc
     }
 
     @Override
+    public void onInputShutdown() {
+        if (!orderly) {
+            closeCheck.onReadingStopped();
+            closeCheck.run();
+        }
+    }
+
+    @Override
+    public boolean keepsInput(Iterable<ByteBuf> input) {
+        orderly = orderly || reader.findsGoodbye(input);
+        return orderly;
+    }
+
+    @Override
     public void onWritable() {
         lastProgressNanos = System.nanoTime();
     }
@@ -364,8 +418,11 @@ final class Transmission implements Phase, RequestReader.Listener, ClientPresenc
     @Override
     public void onInactive() {
         inactive = true;
-        reader.dropIncomplete();
-        reader.stop();
+        if (!orderly) {
+            reader.dropIncomplete();
+            reader.stop();
+            requester.cancel();
+        }
         writer.release();
         if (isProbing()) {
             LOG.info("{} was closed while requests waited: they are dropped", ctx.channel());
@@ -400,7 +457,7 @@ final class Transmission implements Phase, RequestReader.Listener, ClientPresenc
         boolean ignoresProbe = isProbing() && probe.awaitsClient();
         boolean holdsUpOthers =
                 memoryIsShort
-                        && memory.holdsPooled()
+                        && memory.holdsMuch()
                         && (reader.awaitsPayload() || ignoresProbe || !ctx.channel().isWritable());
         boolean leavesRepliesUnread = hasClientEnded() && (atVolume == 0 || ignoresProbe);
         // New sessions, and other connections' writes, may wait for a probe.

@@ -1,6 +1,8 @@
 package io.mirach.nbd;
 
+import io.mirach.client.Turns;
 import io.mirach.client.VolumeIo;
+import io.mirach.serving.SessionMemory;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
@@ -9,7 +11,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** Turns the requests of one session, once they have been checked, into calls of its volume. */
-final class VolumeRequests {
+final class VolumeRequests implements SessionMemory.Needs<Request> {
     private final VolumeIo volume;
     private final HeaderStyle style;
     private final List<MetaContext> contexts;
@@ -53,6 +55,36 @@ final class VolumeRequests {
                     volume.writeZeroes(offset, length, request.has(NbdProtocol.CMD_FLAG_NO_HOLE));
             case NbdProtocol.CMD_BLOCK_STATUS -> blockStatus(request);
             default -> throw new IllegalStateException(request.toString());
+        };
+    }
+
+    @Override
+    public long memoryBytes(Request request) {
+        return request.memoryBytes(contexts.size());
+    }
+
+    @Override
+    public Turns turns(Request request) {
+        if (request.lengthBytes == 0) {
+            return Turns.UNLIMITED;
+        }
+        return switch (request.type) {
+            case NbdProtocol.CMD_READ, NbdProtocol.CMD_CACHE -> volume.readTurns();
+            case NbdProtocol.CMD_WRITE, NbdProtocol.CMD_TRIM, NbdProtocol.CMD_WRITE_ZEROES ->
+                    volume.writeTurns();
+            default -> Turns.UNLIMITED;
+        };
+    }
+
+    @Override
+    public long turnBytes(Request request) {
+        return switch (request.type) {
+            case NbdProtocol.CMD_READ, NbdProtocol.CMD_WRITE, NbdProtocol.CMD_CACHE ->
+                    memoryBytes(request);
+            default ->
+                    request.has(NbdProtocol.CMD_FLAG_NO_HOLE)
+                            ? Math.min(request.lengthBytes, NbdProtocol.MAX_PAYLOAD_BYTES)
+                            : 0;
         };
     }
 

@@ -25,6 +25,7 @@ final class AdminQueue implements Queue {
     private static final int ENABLE = 1;
     private static final int SHUT_DOWN = 3 << 14;
     private static final int READY = 1;
+    private static final int IS_SHUTTING_DOWN = 1 << 2;
     private static final int IS_SHUT_DOWN = 2 << 2;
 
     /** The queue size; contiguous queues; ready within 7.5 s; the NVM command set. */
@@ -86,11 +87,7 @@ final class AdminQueue implements Queue {
                 case CAPABILITIES -> succeed(command, CAPABLE);
                 case VERSION -> succeed(command, Identity.VERSION);
                 case CONFIGURATION -> succeed(command, Integer.toUnsignedLong(configuration));
-                case STATUS ->
-                        succeed(
-                                command,
-                                ((configuration & ENABLE) == 0 ? 0 : READY)
-                                        | ((configuration & SHUT_DOWN) == 0 ? 0 : IS_SHUT_DOWN));
+                case STATUS -> succeed(command, status());
                 default -> fail(command, Status.INVALID_FIELD);
             }
         } else if (!command.isFabrics(PROPERTY_SET)) {
@@ -101,6 +98,14 @@ final class AdminQueue implements Queue {
         } else {
             fail(command, Status.INVALID_FIELD);
         }
+    }
+
+    /** A reset or shutdown is complete only when no request can take effect any more. */
+    private int status() {
+        boolean settling = controller.isSettling();
+        int ready = settling || (configuration & ENABLE) != 0 ? READY : 0;
+        int shutdown = settling ? IS_SHUTTING_DOWN : IS_SHUT_DOWN;
+        return ready | ((configuration & SHUT_DOWN) == 0 ? 0 : shutdown);
     }
 
     /** After a reset or shutdown the host has to connect anew, as Linux does. */

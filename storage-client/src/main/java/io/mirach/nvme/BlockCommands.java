@@ -1,11 +1,13 @@
 package io.mirach.nvme;
 
+import io.mirach.client.Turns;
 import io.mirach.client.VolumeIo;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.serving.Reservation;
+import io.mirach.serving.SessionMemory;
 import io.netty.buffer.ByteBuf;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 
 /** What the commands of an I/O queue mean: which are in order, and their calls of the volume. */
@@ -20,6 +22,8 @@ final class BlockCommands {
     private static final int DEALLOCATE = 1 << 2;
     private static final int RANGE_BYTES = 16;
     private static final int MAX_RANGES = 256;
+    // The memory of one command. Ranges that do not fit wait for earlier ones.
+    private static final int MAX_DISCARD_BYTES = 1 << 20;
 
     private BlockCommands() {}
 
@@ -94,9 +98,52 @@ final class BlockCommands {
         return command.opcode == WRITE || command.opcode == DATASET_MANAGEMENT;
     }
 
-    /** For its data in either direction. */
-    static long memoryBytes(Command command) {
-        return command.opcode == READ || bringsData(command) ? command.lengthBytes : 0;
+    /** Whether its data has to be asked for. */
+    static boolean lacksData(Command command) {
+        return bringsData(command) && !command.hasData();
+    }
+
+    /** What the commands of a controller need in order to be admitted. */
+    record Needs(Controller controller) implements SessionMemory.Needs<Command> {
+        @Override
+        public long memoryBytes(Command command) {
+            return switch (command.opcode) {
+                case READ, WRITE -> command.lengthBytes;
+                case WRITE_ZEROES ->
+                        Reservation.bytesForRange(sectors(command) * Identity.SECTOR_BYTES);
+                case DATASET_MANAGEMENT ->
+                        Math.min(
+                                MAX_DISCARD_BYTES,
+                                ranges(command) * bytesPerRange(command.data(), ranges(command)));
+                default -> 0;
+            };
+        }
+
+        @Override
+        public Turns turns(Command command) {
+            VolumeIo volume = controller.volume();
+            if (volume == null || command.opcode == FLUSH) {
+                return Turns.UNLIMITED;
+            }
+            return command.opcode == READ ? volume.readTurns() : volume.writeTurns();
+        }
+
+        @Override
+        public long turnBytes(Command command) {
+            return command.opcode == READ || command.opcode == WRITE ? command.lengthBytes : 0;
+        }
+    }
+
+    /** The memory to discard the longest of these ranges, or any range if they have yet to come. */
+    private static long bytesPerRange(ByteBuf ranges, int count) {
+        if (!ranges.isReadable()) {
+            return Reservation.bytesForRange(Long.MAX_VALUE);
+        }
+        long sectors = 0;
+        for (int i = 0; i < count; i++) {
+            sectors = Math.max(sectors, ranges.getUnsignedIntLE(i * RANGE_BYTES + 4));
+        }
+        return Reservation.bytesForRange(sectors * Identity.SECTOR_BYTES);
     }
 
     /**
@@ -151,13 +198,15 @@ final class BlockCommands {
                         new MirachException(ErrorCode.OUT_OF_RANGE, "a range beyond the end"));
             }
         }
-        List<CompletableFuture<Void>> all = new ArrayList<>();
-        for (int at = 0; at < count * RANGE_BYTES; at += RANGE_BYTES) {
-            all.add(
-                    volume.discard(
-                            ranges.getLongLE(at + 8) * Identity.SECTOR_BYTES,
-                            ranges.getUnsignedIntLE(at + 4) * Identity.SECTOR_BYTES));
+        int width = (int) Math.min(count, MAX_DISCARD_BYTES / bytesPerRange(ranges, count));
+        CompletableFuture<?>[] chains = new CompletableFuture<?>[width];
+        Arrays.fill(chains, CompletableFuture.completedFuture(null));
+        for (int i = 0; i < count; i++) {
+            long offsetBytes = ranges.getLongLE(i * RANGE_BYTES + 8) * Identity.SECTOR_BYTES;
+            long lengthBytes = ranges.getUnsignedIntLE(i * RANGE_BYTES + 4) * Identity.SECTOR_BYTES;
+            chains[i % width] =
+                    chains[i % width].thenCompose(done -> volume.discard(offsetBytes, lengthBytes));
         }
-        return CompletableFuture.allOf(all.toArray(CompletableFuture<?>[]::new));
+        return CompletableFuture.allOf(chains);
     }
 }

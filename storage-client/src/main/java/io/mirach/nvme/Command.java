@@ -59,6 +59,11 @@ public final class Command extends Reservation {
         data = received;
     }
 
+    /** Borrowed; empty if there is none. */
+    ByteBuf data() {
+        return data;
+    }
+
     boolean hasData() {
         return data.isReadable();
     }

@@ -1,5 +1,6 @@
 package io.mirach.nvme;
 
+import io.mirach.client.Requester;
 import io.mirach.client.VolumeIo;
 import io.mirach.model.HostOrder;
 import io.mirach.model.PathState;
@@ -46,6 +47,7 @@ final class Controller {
     final Subsystem subsystem;
     final int id;
     final UUID hostId;
+    final Requester requester = new Requester();
     private final QueueConnection admin;
     private final Map<Integer, IoQueue> queues = new HashMap<>();
     private final Set<Notice> due = EnumSet.noneOf(Notice.class);
@@ -219,8 +221,8 @@ final class Controller {
     }
 
     /**
-     * Starts nothing more, and closes the I/O connections. The admin connection stays: Linux closes
-     * the others first, and would then wait a minute for an answer to its shutdown.
+     * Cancels what has not started, and closes the I/O connections. The admin connection stays:
+     * Linux closes the others first, and would then wait a minute for an answer to its shutdown.
      */
     void endIo() {
         synchronized (subsystem) {
@@ -229,9 +231,22 @@ final class Controller {
                 holdsIo = false;
                 unbind();
                 queues.values().forEach(queue -> queue.connection().finishSoon());
+                requester.cancel();
                 endRequest();
             }
         }
+    }
+
+    /** Whether its I/O has ended, but a request can still take effect. */
+    boolean isSettling() {
+        synchronized (subsystem) {
+            return ioEnded && !settled.isDone();
+        }
+    }
+
+    /** Null while not bound. Requests need {@link #beginRequest}. */
+    @Nullable VolumeIo volume() {
+        return bound;
     }
 
     /** Completes when none of its requests is on its way any more. */

@@ -1,6 +1,7 @@
 package io.mirach.nvme;
 
 import io.mirach.client.VolumeIo;
+import io.mirach.client.transport.Slices;
 import io.mirach.client.transport.WriteBatch;
 import io.mirach.nvme.PduReader.DataHeader;
 import io.mirach.protocol.FutureFailure;
@@ -9,20 +10,21 @@ import io.mirach.serving.PayloadCollector;
 import io.mirach.serving.SessionMemory;
 import io.netty.buffer.ByteBuf;
 import io.netty.util.ReferenceCountUtil;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An I/O queue. A command waits for memory, then for its data, then for the controller to be bound,
- * then for the volume. What has not reached the volume when the connection ends is dropped.
+ * An I/O queue. A command waits for QoS limits and memory, then for its data, then for the
+ * controller to be bound, then for the volume. What has not started when the connection ends is
+ * dropped.
  */
 // Confined to its connection's event loop, but for tryHeldAgain.
 final class IoQueue implements Queue {
@@ -36,21 +38,23 @@ final class IoQueue implements Queue {
     private final Controller controller;
     private final SessionMemory<Command> memory;
     private final WriteBatch<Outcome> outcomes;
-    private final ArrayDeque<Command> withoutMemory = new ArrayDeque<>();
+    private final WaitingCommands withoutMemory;
     private final Map<Integer, Transfer> transfers = new HashMap<>();
     private List<Command> held = new ArrayList<>();
     private int lastTag;
     private boolean retryDue;
+    private boolean draining;
     private boolean ended;
 
     IoQueue(QueueConnection connection, Controller controller) {
         this.connection = connection;
         this.controller = controller;
+        this.withoutMemory = new WaitingCommands(connection.budget());
         this.memory =
                 new SessionMemory<>(
                         connection.budget(),
                         connection.limits().maxPooledBytes(),
-                        BlockCommands::memoryBytes,
+                        new BlockCommands.Needs(controller),
                         () -> connection.onLoop(this::takeMemory));
         this.outcomes =
                 new WriteBatch<>(
@@ -76,20 +80,37 @@ final class IoQueue implements Queue {
     }
 
     private void takeMemory() {
-        while (!withoutMemory.isEmpty() && memory.takeGrant(withoutMemory.peek())) {
-            Command command = withoutMemory.remove();
-            if (BlockCommands.bringsData(command) && !command.hasData()) {
+        admit(false);
+    }
+
+    private void admit(boolean socketIsDrained) {
+        Command command = withoutMemory.next(socketIsDrained);
+        while (command != null && memory.reserve(command)) {
+            withoutMemory.admitted(command);
+            if (BlockCommands.lacksData(command)) {
                 askForData(command);
             } else {
                 start(command);
             }
+            command = withoutMemory.next(socketIsDrained);
         }
         readIfPossible();
+        if (command == null && !withoutMemory.isEmpty() && !draining) {
+            // The loop polls its sockets before it runs a scheduled task.
+            draining = true;
+            connection.channel().eventLoop().schedule(this::onDrained, 100, TimeUnit.MICROSECONDS);
+        }
+    }
+
+    private void onDrained() {
+        draining = false;
+        admit(!withoutMemory.holdsData());
+        connection.flush();
     }
 
     /** Data that was asked for holds memory, and comes behind other commands: so it is read. */
     private void readIfPossible() {
-        connection.channel().config().setAutoRead(withoutMemory.isEmpty() || awaitsData());
+        connection.channel().config().setAutoRead(!withoutMemory.holdsData() || awaitsData());
     }
 
     private void askForData(Command command) {
@@ -180,12 +201,18 @@ final class IoQueue implements Queue {
     private void answer(Outcome outcome) {
         Command command = outcome.command();
         ByteBuf data = outcome.data();
-        if (outcome.failure() != null) {
+        if (outcome.failure() != null && controller.requester.isCancelled()) {
+            // The connection is about to close, and the host retries what has no answer.
+            release(command);
+        } else if (outcome.failure() != null) {
             finish(command, statusOf(command, FutureFailure.named(outcome.failure())));
         } else if (data == null) {
             finish(command, Status.SUCCESS);
         } else if (data.readableBytes() == command.lengthBytes) {
-            connection.answer(command.id, data, () -> release(command));
+            connection.answer(
+                    command.id,
+                    Slices.compactIfQueued(data, connection.channel()),
+                    () -> release(command));
         } else {
             LOG.error("{} answered a read with another length", controller.subsystem);
             data.release();
@@ -227,8 +254,7 @@ final class IoQueue implements Queue {
         ended = true;
         controller.endIo();
         memory.cancel();
-        withoutMemory.forEach(this::release);
-        withoutMemory.clear();
+        withoutMemory.drain(this::release);
         for (Transfer transfer : transfers.values()) {
             transfer.received().release();
             release(transfer.command());

@@ -177,7 +177,7 @@ public final class Subsystem {
         }
         volume = granted;
         if (controller != null) {
-            controller.bindTo(granted);
+            controller.bindTo(granted.forRequester(controller.requester));
         }
         look();
         granted.closed().whenComplete((closed, reason) -> lost(reason));
@@ -219,7 +219,7 @@ public final class Subsystem {
         int id = 2 * controllerPair + (path.even() ? 2 : 1);
         controller = new Controller(this, id, hostId, admin);
         if (volume != null) {
-            controller.bindTo(volume);
+            controller.bindTo(volume.forRequester(controller.requester));
         }
         cluster.changed();
         return controller;

@@ -6,26 +6,35 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Bytes that all sessions of a gateway share. Grants in the order asked, so that a large request is
- * not starved by small ones. Thread-safe; never blocks.
+ * Bytes that all sessions of a gateway share. One part is lent without waiting, in shares that
+ * shrink as it runs out. The other is a pool for one further request of each session. The pool
+ * grants in the order asked, so that a large request is not starved by small ones. Thread-safe;
+ * never blocks.
  */
 public final class MemoryBudget {
     /** A wish for bytes, granted at once or later. */
     static final class Wish {
         private final long bytes;
         private final Runnable onGranted;
-        private boolean granted;
+        private volatile boolean granted;
         private boolean cancelled;
 
         private Wish(long bytes, Runnable onGranted) {
             this.bytes = bytes;
             this.onGranted = onGranted;
         }
+
+        boolean isGranted() {
+            return granted;
+        }
     }
 
     private static final int LARGEST_PART = 32;
 
+    private final long lentBytes;
     private final AtomicLong lendableBytes;
+    private final AtomicLong throttledBytes = new AtomicLong();
+    private final AtomicLong unreservedBytes = new AtomicLong();
     private final long totalBytes;
     private final ArrayDeque<Wish> waiting = new ArrayDeque<>();
     private long freeBytes;
@@ -35,20 +44,18 @@ public final class MemoryBudget {
      * @param totalBytes that are queued for
      */
     public MemoryBudget(long lentBytes, long totalBytes) {
+        this.lentBytes = lentBytes;
         this.lendableBytes = new AtomicLong(lentBytes);
         this.totalBytes = totalBytes;
         this.freeBytes = totalBytes;
     }
 
-    /**
-     * Lends bytes to a borrower that has some already, if it then has no more than a 32nd of what
-     * is left. So one alone has much, many have less each, and something is always left for the
-     * next.
-     */
+    /** Lends bytes if the borrower stays within its share, or if they are few and its first. */
     boolean tryLend(long bytes, long borrowedBytes) {
         while (true) {
             long lendable = lendableBytes.get();
-            if (borrowedBytes + bytes > lendable / LARGEST_PART) {
+            boolean isSmallFirst = borrowedBytes == 0 && bytes <= lendable / LARGEST_PART;
+            if (!isSmallFirst && borrowedBytes + bytes > shareBytes(lendable - bytes)) {
                 return false;
             }
             if (lendableBytes.compareAndSet(lendable, lendable - bytes)) {
@@ -57,8 +64,51 @@ public final class MemoryBudget {
         }
     }
 
-    void giveBack(long lentBytes) {
-        lendableBytes.addAndGet(lentBytes);
+    /**
+     * The share falls with the cube of what is left. A single borrower gets 23 %, and n borrowers
+     * that stall one after the other leave about 1 / sqrt(n). With a fixed fraction of what is
+     * left, the remainder would shrink exponentially.
+     */
+    private long shareBytes(long leftBytes) {
+        double left = (double) leftBytes / Math.max(1, lentBytes);
+        return (long) (left * left * left * lentBytes / 2);
+    }
+
+    void giveBack(long bytes) {
+        lendableBytes.addAndGet(bytes);
+    }
+
+    /**
+     * Lends bytes to a request that will wait for a QoS limit. All of these together get a third of
+     * what can be lent, each borrower half of what the others leave, and nothing if memory is
+     * short.
+     */
+    synchronized boolean tryLendThrottled(long bytes, long borrowedBytes) {
+        if (borrowedBytes + bytes > lentBytes / 3 - throttledBytes.get() - bytes
+                || lendableBytes.get() < lentBytes / 2
+                || !tryLend(bytes, 0)) {
+            return false;
+        }
+        throttledBytes.addAndGet(bytes);
+        return true;
+    }
+
+    void giveBackThrottled(long bytes) {
+        throttledBytes.addAndGet(-bytes);
+        giveBack(bytes);
+    }
+
+    boolean isMuch(long borrowedBytes) {
+        return borrowedBytes > lentBytes / LARGEST_PART;
+    }
+
+    /** Counts data that arrived before its request had memory; negative once it has. */
+    public void addUnreserved(long bytes) {
+        unreservedBytes.addAndGet(bytes);
+    }
+
+    public boolean hasTooMuchUnreserved() {
+        return unreservedBytes.get() > totalBytes / 4;
     }
 
     public long lendableBytes() {
@@ -72,6 +122,16 @@ public final class MemoryBudget {
         }
         freeBytes -= bytes;
         return true;
+    }
+
+    /**
+     * For a session that has a request in the pool already. Requests that are too large to be lent
+     * can overlap this way, while half of the pool stays free.
+     */
+    synchronized boolean tryReserveAnother(long bytes) {
+        return bytes > shareBytes(lentBytes - bytes)
+                && freeBytes - bytes >= totalBytes / 2
+                && tryReserve(bytes);
     }
 
     /**

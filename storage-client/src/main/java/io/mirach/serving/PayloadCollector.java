@@ -1,5 +1,6 @@
 package io.mirach.serving;
 
+import io.mirach.client.transport.Slices;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.CompositeByteBuf;
@@ -7,9 +8,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Gathers a write's payload as it arrives. Memory follows the bytes that have arrived, never the
- * announced length. Pieces are kept as slices of what the socket delivered; only small ones are
- * copied together, since each slice keeps its whole buffer alive, and a client that sends byte by
- * byte would make millions of them.
+ * announced length. A piece that fills most of its receive buffer is kept as a slice, and any other
+ * is copied. Small pieces are copied together: a client that sends byte by byte would make
+ * millions.
  */
 // Confined to the session's event loop.
 public final class PayloadCollector {
@@ -43,9 +44,9 @@ public final class PayloadCollector {
         int takenBytes = Math.min(remainingBytes, in.readableBytes());
         boolean whole = parts == null && gathered == null && takenBytes == remainingBytes;
         if (whole) {
-            gathered = in.readRetainedSlice(takenBytes);
+            gathered = Slices.compact(in.readRetainedSlice(takenBytes));
         } else if (takenBytes >= SLICE_BYTES) {
-            add(in.readRetainedSlice(takenBytes));
+            add(Slices.compact(in.readRetainedSlice(takenBytes)));
         } else {
             gather(in, takenBytes);
         }
@@ -76,7 +77,7 @@ public final class PayloadCollector {
         if (gathered != null) {
             ByteBuf sealed = gathered;
             gathered = null;
-            parts().addComponent(true, sealed);
+            parts().addComponent(true, Slices.compact(sealed));
         }
     }
 

@@ -15,7 +15,7 @@ import java.util.function.IntSupplier;
 public final class ReceiveBuffers extends AdaptiveRecvByteBufAllocator {
     private static final int MIN_BYTES = 16 << 10;
     private static final int MAX_BYTES = 256 << 10;
-    private static final int ALL_BYTES = 64 << 20;
+    private static final int ALL_BYTES = 16 << 20;
 
     private final IntSupplier connections;
 

@@ -1,101 +1,111 @@
 package io.mirach.serving;
 
-import java.util.function.ToLongFunction;
+import io.mirach.client.Turns;
+import io.mirach.serving.Reservation.Source;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The memory that one session holds for payloads: what the budget of all sessions lends at once,
- * then what has to be queued for. At most one request waits.
+ * Admits the requests of one connection. A request first passes its volume's QoS limits, and then
+ * gets memory from the {@link MemoryBudget}. At most one request waits.
  */
 // Confined to the session's event loop.
 public final class SessionMemory<R extends Reservation> {
+    /** What a protocol's requests need. */
+    public interface Needs<R> {
+        long memoryBytes(R request);
+
+        Turns turns(R request);
+
+        /** See {@link Turns#tryTake}. */
+        long turnBytes(R request);
+    }
+
+    private static final CompletableFuture<Void> TAKEN = CompletableFuture.completedFuture(null);
+
     private final MemoryBudget budget;
     private final Runnable onGranted;
-    private final long maxPooledBytes;
-    private final ToLongFunction<R> bytesFor;
+    private final long maxBytes;
+    private final Needs<R> needs;
     private long borrowedBytes;
+    private long throttledBytes;
     private long pooledBytes;
+
+    // Both belong to the request that waits.
+    private @Nullable CompletableFuture<Void> turn;
     private MemoryBudget.@Nullable Wish wish;
 
-    /** Set by whoever releases memory; read after the hop that {@code onGranted} makes. */
-    private volatile boolean wishGranted;
-
     /**
-     * @param maxPooledBytes of what is queued for
-     * @param onGranted called on any thread when {@link #takeGrant} may succeed
+     * @param maxBytes that the connection holds, not counting requests that had to wait for limits
+     * @param onGranted called on any thread when {@link #reserve} may succeed
      */
-    public SessionMemory(
-            MemoryBudget budget,
-            long maxPooledBytes,
-            ToLongFunction<R> bytesFor,
-            Runnable onGranted) {
-        this.bytesFor = bytesFor;
+    public SessionMemory(MemoryBudget budget, long maxBytes, Needs<R> needs, Runnable onGranted) {
+        this.needs = needs;
         this.budget = budget;
         this.onGranted = onGranted;
-        this.maxPooledBytes = maxPooledBytes;
+        this.maxBytes = maxBytes;
     }
 
     /**
-     * Holds memory for a request, or returns false: then {@link #takeGrant} is to be tried later.
+     * Holds memory for a request, or returns false. Then call it again with the same request after
+     * {@code onGranted} and after each {@link #release}.
      */
     public boolean reserve(R request) {
-        long bytes = bytesFor.applyAsLong(request);
-        if (borrow(request, bytes)) {
+        long bytes = Math.max(Reservation.MIN_BYTES, needs.memoryBytes(request));
+        if (turn == null) {
+            Turns turns = needs.turns(request);
+            long turnBytes = needs.turnBytes(request);
+            if (turns.tryTake(turnBytes)) {
+                turn = TAKEN;
+            } else if (budget.tryLendThrottled(bytes, throttledBytes)) {
+                // It waits in the volume instead, so that reads can pass throttled writes.
+                throttledBytes += bytes;
+                return hold(request, bytes, Source.THROTTLED);
+            } else {
+                turn = turns.take(turnBytes);
+                turn.thenRun(onGranted);
+            }
+        }
+        return turn.isDone() && takeMemory(request, bytes);
+    }
+
+    private boolean takeMemory(R request, long bytes) {
+        long heldBytes = borrowedBytes + pooledBytes;
+        if (heldBytes > 0 && heldBytes + bytes > maxBytes) {
+            return false;
+        }
+        if (budget.tryLend(bytes, borrowedBytes)) {
+            cancel();
+            borrowedBytes += bytes;
+            return hold(request, bytes, Source.LENT);
+        }
+        if (!takePooled(bytes)) {
+            return false;
+        }
+        pooledBytes += bytes;
+        return hold(request, bytes, Source.POOL);
+    }
+
+    private boolean takePooled(long bytes) {
+        if (wish != null) {
+            return wish.isGranted();
+        }
+        if (pooledBytes > 0) {
+            return budget.tryReserveAnother(bytes);
+        }
+        if (budget.tryReserve(bytes)) {
             return true;
         }
-        if (!fitsPool(bytes)) {
-            return false;
-        }
-        if (!budget.tryReserve(bytes)) {
-            wishGranted = false;
-            wish =
-                    budget.reserve(
-                            bytes,
-                            () -> {
-                                wishGranted = true;
-                                onGranted.run();
-                            });
-            return false;
-        }
-        hold(request, bytes);
-        return true;
+        wish = budget.reserve(bytes, onGranted);
+        return false;
     }
 
-    /** Tries again for a request that {@link #reserve} refused, after memory was released. */
-    public boolean takeGrant(R request) {
-        if (wish == null) {
-            return reserve(request);
-        }
-        if (!wishGranted) {
-            // What this session has given back since may do.
-            boolean borrowed = borrow(request, bytesFor.applyAsLong(request));
-            if (borrowed) {
-                cancel();
-            }
-            return borrowed;
-        }
+    private boolean hold(R request, long bytes, Source source) {
+        request.reservedBytes = bytes;
+        request.source = source;
+        turn = null;
         wish = null;
-        hold(request, bytesFor.applyAsLong(request));
         return true;
-    }
-
-    private boolean borrow(R request, long bytes) {
-        if (!budget.tryLend(bytes, borrowedBytes)) {
-            return false;
-        }
-        borrowedBytes += bytes;
-        request.reservedBytes = bytes;
-        return true;
-    }
-
-    private void hold(R request, long bytes) {
-        pooledBytes += bytes;
-        request.reservedBytes = bytes;
-        request.pooled = true;
-    }
-
-    private boolean fitsPool(long bytes) {
-        return pooledBytes == 0 || pooledBytes + bytes <= maxPooledBytes;
     }
 
     /** Gives back what a request holds; nothing the second time. */
@@ -105,24 +115,33 @@ public final class SessionMemory<R extends Reservation> {
         if (bytes == 0) {
             return;
         }
-        if (request.pooled) {
-            pooledBytes -= bytes;
-            budget.release(bytes);
-        } else {
-            borrowedBytes -= bytes;
-            budget.giveBack(bytes);
+        switch (request.source) {
+            case LENT -> {
+                borrowedBytes -= bytes;
+                budget.giveBack(bytes);
+            }
+            case THROTTLED -> {
+                throttledBytes -= bytes;
+                budget.giveBackThrottled(bytes);
+            }
+            case POOL -> {
+                pooledBytes -= bytes;
+                budget.release(bytes);
+            }
         }
     }
 
     /** Withdraws the wish of the request that waits, if any. */
     public void cancel() {
+        turn = null;
         if (wish != null) {
             budget.cancel(wish);
             wish = null;
         }
     }
 
-    public boolean holdsPooled() {
-        return pooledBytes > 0;
+    /** Whether it holds so much that other connections may be waiting for it. */
+    public boolean holdsMuch() {
+        return pooledBytes > 0 || budget.isMuch(borrowedBytes + throttledBytes);
     }
 }

@@ -33,7 +33,7 @@ class IoThrottleTest {
     }
 
     private void read(int number, long bytes) {
-        throttle.read(bytes, () -> gone.add(new Gone(number, now)));
+        throttle.reads(new Requester()).pass(bytes, () -> gone.add(new Gone(number, now)));
     }
 
     private void runUntil(long end) {
@@ -138,7 +138,7 @@ class IoThrottleTest {
         }
         List<Long> written = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
-            throttle.write(4096, () -> written.add(now));
+            throttle.writes(new Requester()).pass(4096, () -> written.add(now));
         }
         run(SECOND);
         assertThat(written).hasSize(100);
@@ -190,5 +190,35 @@ class IoThrottleTest {
                 bytes += sizes.get(gone.get(to).number());
             }
         }
+    }
+
+    @Test
+    void aRequestThatHasHadItsTurnIsChargedOnce() {
+        throttle.limit(limits(1, 0, 0, 10));
+        IoThrottle.Entrance reads = throttle.reads(new Requester());
+        assertThat(reads.tryTake(512)).isTrue();
+        assertThat(reads.tryTake(512)).isFalse();
+        reads.pass(512, () -> gone.add(new Gone(0, now)));
+        reads.take(512).thenRun(() -> reads.pass(512, () -> gone.add(new Gone(1, now))));
+        reads.pass(512, () -> gone.add(new Gone(2, now)));
+        for (int count = 1; count <= 3; count++) {
+            assertThat(gone).hasSize(count);
+            run(SECOND);
+        }
+    }
+
+    @Test
+    void cancelledRequestsDelayNobody() {
+        throttle.limit(limits(1, 0, 0, 10));
+        Requester dead = new Requester();
+        IoThrottle.Entrance reads = throttle.reads(dead);
+        for (int i = 0; i < 100; i++) {
+            reads.pass(512, () -> {});
+        }
+        read(1, 512);
+        dead.cancel();
+        assertThat(gone).isEmpty();
+        run(SECOND);
+        assertThat(gone).hasSize(1);
     }
 }

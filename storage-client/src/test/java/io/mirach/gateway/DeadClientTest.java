@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -29,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A hypervisor dies with writes on their way, and its guest starts anew at the same gateway. */
 class DeadClientTest {
     private static final int MORE_THAN_IN_FLIGHT = 1100;
-    private static final int MORE_THAN_LENT_BYTES = 5 << 20;
+    private static final int MORE_THAN_LENT_BYTES = 32 << 20;
 
     @TempDir Path folder;
     private final FakeCluster cluster = new FakeCluster();
@@ -131,6 +132,17 @@ class DeadClientTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"unix", "tcp"})
+    void itsRequestsAreCancelled(String kind) throws Exception {
+        SparseVolume alpha;
+        try (RawClient dying = entered(listen(kind), "alpha")) {
+            alpha = holding();
+            dying.write(1, 0, (byte) 7);
+        }
+        await().until(alpha.newestRequester()::isCancelled);
+    }
+
     @Test
     void whoIsAliveKeepsNobodyWaiting() throws Exception {
         NbdAddress address = listen("unix");
@@ -146,16 +158,14 @@ class DeadClientTest {
 
     /** Returns clients of another volume, whose reads hold the pool until that volume answers. */
     private List<RawClient> useUpMemory(NbdAddress address) throws IOException {
-        List<RawClient> hogs = List.of(entered(address, "beta"), entered(address, "beta"));
+        List<RawClient> hogs = Stream.generate(() -> entered(address, "beta")).limit(4).toList();
         SparseVolume beta = cluster.content("beta");
         beta.hold();
         beta.failWith(ErrorCode.TIMEOUT);
         for (RawClient hog : hogs) {
-            for (int i = 0; i < 4; i++) {
-                hog.read(i, 0, 16 << 20);
-            }
+            hog.read(1, 0, MORE_THAN_LENT_BYTES);
         }
-        await().until(() -> beta.heldCount() == 8);
+        await().until(() -> beta.heldCount() == 4);
         return hogs;
     }
 

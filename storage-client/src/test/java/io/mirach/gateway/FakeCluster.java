@@ -37,7 +37,7 @@ import java.util.function.Consumer;
 
 /** A cluster of volumes in memory, and the client that a gateway has of it. */
 final class FakeCluster implements MirachClient {
-    static final long SIZE_BYTES = 16L << 20;
+    static final long SIZE_BYTES = 32L << 20;
 
     private final Map<VolumeId, Volume> volumes = new HashMap<>();
     private final Map<VolumeId, VolumeAccess> access = new HashMap<>();

@@ -87,8 +87,9 @@ class BackPressureTest {
     void aClientThatDoesNotReadLargeRepliesHoldsBoundedMemory() {
         socket.stick();
         client.send(reads(20, 8 * MIB));
-        assertThat(volume.calls()).hasSize(8);
-        assertThat(budget.freeBytes()).isEqualTo(LIMITS.pooledBytes() - 64 * MIB);
+        assertThat(volume.calls()).hasSize(4);
+        assertThat(budget.freeBytes()).isEqualTo(LIMITS.pooledBytes() - 8 * MIB);
+        assertThat(budget.lendableBytes()).isEqualTo(LIMITS.lentBytes() - 24 * MIB);
         assertThat(isReading(client)).isFalse();
         socket.flow();
         client.runPending();
@@ -116,7 +117,8 @@ class BackPressureTest {
         socket.stick();
         client.send(reads(2, 32 * MIB));
         volume.hold();
-        second.send(reads(2, 32 * MIB));
+        second.send(reads(1, 32 * MIB));
+        connect().send(reads(1, 32 * MIB));
         assertThat(budget.freeBytes()).isZero();
         other.send(reads(1, 32 * MIB));
         assertThat(isReading(other)).isFalse();
@@ -136,10 +138,11 @@ class BackPressureTest {
         volume.hold();
         client.send(reads(2, 32 * MIB));
         SessionClient second = connect();
-        second.send(reads(2, 32 * MIB));
+        second.send(reads(1, 32 * MIB));
+        connect().send(reads(1, 32 * MIB));
         SessionClient waiting = connect();
         waiting.send(
-                SessionClient.requestBytes(NbdProtocol.CMD_WRITE, 0, 1, 0, 5 * MIB, new byte[9]));
+                SessionClient.requestBytes(NbdProtocol.CMD_WRITE, 0, 1, 0, 30 * MIB, new byte[9]));
         assertThat(budget.contended()).isTrue();
         waiting.close();
         assertThat(budget.contended()).isFalse();
@@ -150,9 +153,10 @@ class BackPressureTest {
         volume.hold();
         client.send(reads(2, 32 * MIB));
         SessionClient second = connect();
-        second.send(reads(2, 32 * MIB));
+        second.send(reads(1, 32 * MIB));
+        connect().send(reads(1, 32 * MIB));
         SessionClient waiting = connect();
-        byte[] data = new byte[5 * MIB];
+        byte[] data = new byte[30 * MIB];
         data[7] = 42;
         waiting.send(SessionClient.requestBytes(NbdProtocol.CMD_WRITE, 0, 1, 0, data.length, data));
         assertThat(isReading(waiting)).isFalse();

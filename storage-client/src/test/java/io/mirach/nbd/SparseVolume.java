@@ -1,6 +1,8 @@
 package io.mirach.nbd;
 
 import io.mirach.client.AttachedVolume;
+import io.mirach.client.Requester;
+import io.mirach.client.VolumeIo;
 import io.mirach.model.Block;
 import io.mirach.model.BlockRange;
 import io.mirach.model.Epoch;
@@ -36,6 +38,7 @@ public final class SparseVolume implements AttachedVolume {
     private final List<String> calls = new ArrayList<>();
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
     private final CompletableFuture<MirachException> explanation = new CompletableFuture<>();
+    private volatile Requester newestRequester = new Requester();
     private boolean holding;
     private ErrorCode failing = ErrorCode.OK;
 
@@ -48,6 +51,17 @@ public final class SparseVolume implements AttachedVolume {
 
     public SparseVolume(String name, long sizeBytes) {
         this(name, sizeBytes, false, Runnable::run);
+    }
+
+    /** Held requests count as started, so none is cancelled. */
+    @Override
+    public VolumeIo forRequester(Requester requester) {
+        newestRequester = requester;
+        return this;
+    }
+
+    public Requester newestRequester() {
+        return newestRequester;
     }
 
     public void resize(long newSizeBytes) {

@@ -174,4 +174,32 @@ class CommandsTest {
 
         assertThat(host.admin().call(entry(0x7f, 2, 4, 0, 0, 0x1c)).result()).isEqualTo(0b1001);
     }
+
+    @Test
+    void whileTooMuchDataHasNoMemoryALargeWriteLetsSmallOnesPass() {
+        RawHost io = target.connect(false).io();
+        target.budget.addUnreserved(OneSubsystem.MEMORY_BYTES);
+        byte[] large = io.pdus.command(io(0x01, 1, 0, MIB), new byte[0]);
+        byte[] small = io.pdus.command(io(0x01, 2, 0, 512), filled(512, 2));
+        io.send(ByteBuffer.allocate(large.length + small.length).put(large).put(small).array());
+        assertThat(io.answer().id()).isEqualTo(2);
+        io.send(io.pdus.data(1, io.readyToTransfer(), 0, true, filled(MIB, 1)));
+        assertThat(io.answer().id()).isOne();
+    }
+
+    @Test
+    void theRangesOfADiscardStayWithinItsMemory() {
+        OneSubsystem.Host host = target.connect(false);
+        ByteBuffer ranges = HostPdus.bytes(4096);
+        for (int i = 0; i < 256; i++) {
+            ranges.putInt(16 * i + 4, 14 * MIB / 512);
+        }
+        volume.hold();
+        host.io().send(host.io().pdus.command(entry(0x09, 1, 1, 4096, 255, 4), ranges.array()));
+        host.syncIo();
+        assertThat(volume.heldCount()).isEqualTo(16);
+        volume.releaseAll();
+        assertThat(host.io().answer().status()).isZero();
+        assertThat(volume.calls()).hasSize(256);
+    }
 }

@@ -26,7 +26,7 @@ import java.util.concurrent.atomic.AtomicLong;
 final class OneSubsystem implements AutoCloseable, Subsystem.Cluster, SubsystemCatalog {
     static final String HOST = "nqn.2014-08.org.example:host";
     static final long SIZE_BYTES = 16 << 20;
-    static final int MEMORY_BYTES = 2 << 20;
+    static final int MEMORY_BYTES = 4 << 20;
     static final UUID NAMESPACE = new UUID(3, 4);
 
     /** A controller with one I/O queue. */
@@ -73,7 +73,7 @@ final class OneSubsystem implements AutoCloseable, Subsystem.Cluster, SubsystemC
                         new Subsystem.Names("db", NAMESPACE, "b"), order(mode), SIZE_BYTES, this);
         NvmeLimits limits =
                 new NvmeLimits(
-                        connections, patience, patience, Duration.ofMinutes(1), MEMORY_BYTES);
+                        connections, patience, patience, Duration.ofMinutes(1), MEMORY_BYTES / 2);
         server = new NvmeServer(this, limits, budget, loops);
         address = server.listen(NvmeAddress.parse(listen));
     }

@@ -1,5 +1,6 @@
 package io.mirach.client.routing;
 
+import io.mirach.client.transport.NeverConnected;
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.GroupTable;
@@ -289,7 +290,7 @@ public final class LeaderRouter {
             return;
         }
         call.lastFailure = e;
-        if (e.code().handling() == ErrorCode.Handling.UNKNOWN) {
+        if (e.code().handling() == ErrorCode.Handling.UNKNOWN && !NeverConnected.caused(e)) {
             call.request.leftUnsettled();
         }
         switch (e.code()) {

@@ -19,6 +19,8 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
+import io.netty.channel.WriteBufferWaterMark;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.util.collection.LongObjectHashMap;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -50,6 +52,9 @@ final class NodeConnection {
     private static final long PING_ID = 1;
     private static final long TIMED_PING_ID = 2;
     private static final long FIRST_ID = 3;
+    // TLS encrypts a copy of all that is written, so requests beyond this wait unencrypted.
+    private static final WriteBufferWaterMark ENCRYPTED_BYTES =
+            new WriteBufferWaterMark(512 << 10, 1 << 20);
 
     /** A request, from its admission to its end. */
     private static final class Call {
@@ -91,7 +96,7 @@ final class NodeConnection {
     private final AtomicLong bytesInFlight = new AtomicLong();
 
     private final LongObjectHashMap<Call> pending = new LongObjectHashMap<>();
-    private final Deque<Call> untilGreeted = new ArrayDeque<>();
+    private final Deque<Call> unwritten = new ArrayDeque<>();
     private Channel channel;
     private String nodeName = "";
     private long nextId = FIRST_ID;
@@ -99,6 +104,7 @@ final class NodeConnection {
     private long pingSentNanos;
     private boolean pingOut;
     private boolean ticking;
+    private boolean encrypts;
 
     private volatile boolean greeted;
     // Why it closed; set once.
@@ -186,6 +192,8 @@ final class NodeConnection {
             opened.close();
             return;
         }
+        encrypts = opened.pipeline().get(SslHandler.class) != null;
+        opened.config().setWriteBufferWaterMark(ENCRYPTED_BYTES);
         Hello hello = greeting.get();
         Frame.writeRequest(
                 opened,
@@ -226,13 +234,27 @@ final class NodeConnection {
         if (closedBy != null) {
             fail(call, closedBy);
         } else if (!greeted) {
-            untilGreeted.add(call);
+            unwritten.add(call);
         } else if (call.reply.isDone()) {
             // Given up by the one who asked, before anything was sent.
             fail(call, unreachable("cancelled"));
-        } else {
+        } else if (unwritten.isEmpty() && takesMore()) {
             write(call);
+        } else {
+            unwritten.add(call);
+            startTicking();
         }
+    }
+
+    private boolean takesMore() {
+        return !encrypts || channel.isWritable();
+    }
+
+    private void writeWaiting() {
+        while (!unwritten.isEmpty() && takesMore()) {
+            write(unwritten.remove());
+        }
+        channel.flush();
     }
 
     private void write(Call call) {
@@ -245,6 +267,10 @@ final class NodeConnection {
             fail(call, tooLarge);
             return;
         }
+        startTicking();
+    }
+
+    private void startTicking() {
         if (!ticking) {
             ticking = true;
             loop.schedule(this::tick, TICK_MS, TimeUnit.MILLISECONDS);
@@ -282,13 +308,8 @@ final class NodeConnection {
         }
         long now = System.nanoTime();
         List<Call> overdue = new ArrayList<>();
-        for (Iterator<Call> calls = pending.values().iterator(); calls.hasNext(); ) {
-            Call call = calls.next();
-            if (call.deadlineNanos - now <= 0) {
-                calls.remove();
-                overdue.add(call);
-            }
-        }
+        takeOverdue(pending.values().iterator(), now, overdue);
+        takeOverdue(unwritten.iterator(), now, overdue);
         // Who is told may ask again at once, which changes what is pending.
         for (Call call : overdue) {
             String detail = address + ": no answer to " + call.opcode;
@@ -297,7 +318,7 @@ final class NodeConnection {
         if (probe.begin(nextId - FIRST_ID, System.nanoTime())) {
             ping(TIMED_PING_ID);
         }
-        if (pending.isEmpty()) {
+        if (pending.isEmpty() && unwritten.isEmpty()) {
             ticking = false;
             pingOut = false;
             return;
@@ -317,6 +338,16 @@ final class NodeConnection {
         loop.schedule(this::tick, TICK_MS, TimeUnit.MILLISECONDS);
     }
 
+    private static void takeOverdue(Iterator<Call> calls, long now, List<Call> overdue) {
+        while (calls.hasNext()) {
+            Call call = calls.next();
+            if (call.deadlineNanos - now <= 0) {
+                calls.remove();
+                overdue.add(call);
+            }
+        }
+    }
+
     /** Polls for the map are silent by design, and a member of the meta group has hundreds. */
     private boolean isSilent(long nanos) {
         long limit = config.pingAfter().toNanos();
@@ -334,17 +365,18 @@ final class NodeConnection {
         channel.flush();
     }
 
-    private void closed(MirachException cause) {
+    private void closed(MirachException reason) {
         if (closedBy != null) {
             return;
         }
+        MirachException cause = greeted ? reason : NeverConnected.mark(reason);
         closedBy = cause;
         LOG.debug("connection to {} closed: {}", address, cause.getMessage());
         if (channel != null) {
             channel.close();
         }
         // Completing a reply may issue the next request, which finds the connection closed.
-        for (Call call = untilGreeted.poll(); call != null; call = untilGreeted.poll()) {
+        for (Call call = unwritten.poll(); call != null; call = unwritten.poll()) {
             fail(call, cause);
         }
         Call[] calls = pending.values().toArray(new Call[0]);
@@ -388,10 +420,7 @@ final class NodeConnection {
         }
         nodeName = hello.from();
         greeted = true;
-        for (Call call = untilGreeted.poll(); call != null; call = untilGreeted.poll()) {
-            write(call);
-        }
-        channel.flush();
+        writeWaiting();
     }
 
     private void received(Frame frame) {
@@ -432,6 +461,14 @@ final class NodeConnection {
         @Override
         public void channelReadComplete(ChannelHandlerContext ctx) {
             lastReceivedNanos = System.nanoTime();
+        }
+
+        @Override
+        public void channelWritabilityChanged(ChannelHandlerContext ctx) {
+            if (greeted && !unwritten.isEmpty() && takesMore()) {
+                // Not immediately: this runs inside a flush.
+                loop.execute(NodeConnection.this::writeWaiting);
+            }
         }
 
         @Override
