@@ -7,6 +7,7 @@ import io.mirach.admin.VolumeView;
 import io.mirach.admin.backup.BackupClient;
 import io.mirach.admin.backup.BackupPaths;
 import io.mirach.admin.backup.BackupRestoreRequest;
+import io.mirach.admin.backup.ChainView;
 import io.mirach.admin.backup.RestoreView;
 import io.mirach.admin.backup.StoredChainView;
 import io.mirach.admin.pool.PoolClient;
@@ -19,6 +20,7 @@ import io.mirach.cli.PoolName;
 import io.mirach.cli.Wording;
 import io.mirach.model.Volume;
 import io.mirach.model.backup.Backup;
+import io.mirach.model.backup.BackupId;
 import io.mirach.model.backup.Problem;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -171,6 +173,11 @@ final class BackupRestoreCommand extends ChangeCommand {
                         : StoreCommands.named(new BackupClient(api.client()), store()).address();
         try (DirectStore store = DirectStore.open(spec, address, keys)) {
             Backup backup = store.catalog().find(source().name(), atMs, number, Set.of());
+            if (!namesChain(backup.id())) {
+                tellChoice(
+                        backup.id(),
+                        store.chains().stream().filter(source()::means).map(StoredChainView::id));
+            }
             String what =
                     "backup %s of %s to %s, %s"
                             .formatted(
@@ -286,7 +293,37 @@ final class BackupRestoreCommand extends ChangeCommand {
             restoreAll(admin, out);
         } else {
             BackupClient client = new BackupClient(admin);
-            finish(client, client.restore(body(source().name())), out);
+            List<ChainView> chains = client.chains();
+            RestoreView ordered = client.restore(body(source().name()));
+            tellChoice(
+                    ordered.backup(),
+                    chains.stream()
+                            .filter(source()::means)
+                            .filter(BackupRestoreCommand::mayHaveBackups)
+                            .map(ChainView::id));
+            finish(client, ordered, out);
+        }
+    }
+
+    private boolean namesChain(BackupId backup) {
+        return backup.chain().toString().equals(source().name());
+    }
+
+    /** A recovered meta group may have missed all backups of a chain. */
+    private static boolean mayHaveBackups(ChainView chain) {
+        return chain.backups() > 0 || chain.state() == ChainView.State.ENDED;
+    }
+
+    /** The chains of one name are separate histories, such as before and after a recovery. */
+    private void tellChoice(BackupId chosen, Stream<UUID> candidates) {
+        List<String> others =
+                candidates.filter(id -> !id.equals(chosen.chain())).map(UUID::toString).toList();
+        if (!others.isEmpty()) {
+            PrintWriter err = spec.commandLine().getErr();
+            err.printf(
+                    "note: this is backup %s of chain %s. To restore another history of '%s', name its chain: %s%n",
+                    chosen.number(), chosen.chain(), source().name(), String.join(", ", others));
+            err.flush();
         }
     }
 

@@ -54,7 +54,7 @@ final class ClusterRecoverCommand extends ChangeCommand {
     @Option(
             names = "--discard-old",
             description =
-                    "After a recovery, when all is checked: delete the replicas that the map does not name, let trash and snapshots expire again, and end the report in 'mirach status'.")
+                    "After a recovery, when all is checked: delete the replicas that the map does not name, resume backups, let trash and snapshots expire again, and end the report in 'mirach status'.")
     boolean discardOld;
 
     /** A named port is asked, and refuses. This machine's node may be of another cluster. */

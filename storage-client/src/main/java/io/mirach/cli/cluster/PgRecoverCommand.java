@@ -75,8 +75,8 @@ final class PgRecoverCommand extends ChangeCommand {
     @Option(
             names = "--discard-old",
             description =
-                    "After a recovery or WRITES_LOST, when all is checked: delete what the group was before, and"
-                            + " tell of it no more in 'mirach status'.")
+                    "After a recovery or WRITES_LOST, when all is checked: delete what the group was before,"
+                            + " resume backups and expiry, and end the report in 'mirach status'.")
     boolean discardOld;
 
     private int number() {

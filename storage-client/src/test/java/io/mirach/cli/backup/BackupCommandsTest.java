@@ -139,6 +139,28 @@ class BackupCommandsTest extends CliOnFakeServer {
     }
 
     @Test
+    void aRestoreByNameSaysWhichHistoryItTookAndNamesTheOthers() {
+        UUID older = new UUID(2, 2);
+        server.on("GET " + CHAINS, List.of(ended(older), scheduled(1, Optional.empty())))
+                .on(
+                        "POST /v1/restores",
+                        new RestoreView(
+                                7,
+                                "copy",
+                                "default",
+                                "paris",
+                                new BackupId(ID, 1),
+                                0,
+                                RestoreView.State.DONE,
+                                Optional.empty(),
+                                Optional.empty()));
+
+        assertThat(mirach("backup restore paris/vm copy --no-wait").err())
+                .contains("backup 1 of chain " + ID, older.toString());
+        assertThat(mirach("backup restore paris/" + ID + " copy --no-wait").err()).isEmpty();
+    }
+
+    @Test
     void nowOutlastsAnOldProblemAndABackupThatWasUnderWay() {
         layOut("worker");
         server.on(

@@ -183,7 +183,7 @@ final class BackupRoutes {
                         (admin, request) ->
                                 byNumber(
                                         request,
-                                        admin.backupDesk().reports().backupsOf(chain(request)),
+                                        admin.chainAdmin().backupsOf(chain(request)),
                                         BackupView::number));
         routes.delete(BackupPaths.BACKUP, Permission.ADMINISTER)
                 .named("removeBackup", "Delete a backup")

@@ -4,7 +4,11 @@ import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.admin.backup.work.JobId;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Snapshot;
+import io.mirach.model.Volume;
 import io.mirach.model.backup.BackupRule;
+import io.mirach.model.backup.Problem;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.server.metadata.RecoveryHold;
 import io.mirach.server.metadata.backup.Backups;
 import io.mirach.server.metadata.backup.Chain;
 import io.mirach.server.metadata.backup.Follower;
@@ -21,7 +25,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /** What workers have to do in one state of the meta group. Pure. */
-public record BackupPlan(Backups backups, ClusterImage image, AgreedTime time) {
+public record BackupPlan(Backups backups, ClusterImage image, AgreedTime time, RecoveryHold hold) {
     private static final long MIN_POLL_MS = 2_000;
     private static final long MAX_POLL_MS = 60_000;
 
@@ -137,7 +141,33 @@ public record BackupPlan(Backups backups, ClusterImage image, AgreedTime time) {
                         .isPresent();
     }
 
+    /**
+     * Why a schedule is paused, if it is. A backup of a recovered volume would expire the good
+     * ones, and every standby and restore would take it for the newest data.
+     */
+    public Optional<Problem> pause(Schedule schedule) {
+        return backups.chainsOf(schedule).stream()
+                .flatMap(chain -> held(chain).stream())
+                .findFirst()
+                .map(
+                        volume ->
+                                new Problem(
+                                        ErrorCode.CONFLICT.name(),
+                                        "backups are paused until the recovery is ended, since volume "
+                                                + volume.name()
+                                                + " may have lost writes",
+                                        "check the volume, or restore it from a backup; then: "
+                                                + hold.commandsToEnd(volume)));
+    }
+
+    private Optional<Volume> held(Chain chain) {
+        return image.volumes().find(chain.volume()).filter(hold::covers);
+    }
+
     private boolean isDue(Schedule schedule) {
+        if (pause(schedule).isPresent()) {
+            return false;
+        }
         if (schedule.run().isPresent()) {
             return true;
         }
@@ -241,7 +271,9 @@ public record BackupPlan(Backups backups, ClusterImage image, AgreedTime time) {
         Map<BackupJob.Chore, Long> due = new EnumMap<>(BackupJob.Chore.class);
         boolean sweep =
                 chain.sweeps().atMs() == 0
-                        || (time.expires() && chain.sweeps().dueAt(time.nowMs()));
+                        || (time.expires()
+                                && chain.sweeps().dueAt(time.nowMs())
+                                && held(chain).isEmpty());
         if (chain.phase() == Chain.Phase.REMOVING && sweep) {
             due.put(BackupJob.Chore.REMOVE, 0L);
         }

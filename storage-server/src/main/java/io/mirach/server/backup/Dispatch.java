@@ -14,6 +14,7 @@ import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.metadata.BackupCommand;
 import io.mirach.server.metadata.MetaReply;
 import io.mirach.server.metadata.MetaState;
+import io.mirach.server.metadata.RecoveryHold;
 import io.mirach.server.metadata.backup.BackupChange;
 import io.mirach.server.metadata.backup.Schedule;
 import io.mirach.server.time.AgreedTime;
@@ -48,7 +49,9 @@ public final class Dispatch {
 
     public BackupPlan plan() {
         MetaState state = meta.state();
-        return new BackupPlan(state.backups(), state.image().orElseGet(map::image), clock.time());
+        ClusterImage image = state.image().orElseGet(map::image);
+        return new BackupPlan(
+                state.backups(), image, clock.time(), RecoveryHold.of(image, state.recovery()));
     }
 
     /** Notes what a worker runs; returns the jobs that it should give up. */

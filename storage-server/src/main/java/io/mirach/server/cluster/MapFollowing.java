@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the cluster map of a node up to date while it has no replica of the meta group, by long
- * polls at the members in turn. Confined to the map thread.
+ * Keeps the cluster map of a node up to date while it is no member of the meta group, by long polls
+ * at the members in turn. Confined to the map thread.
  */
 public final class MapFollowing {
     private static final Logger LOG = LoggerFactory.getLogger(MapFollowing.class);
@@ -27,7 +27,7 @@ public final class MapFollowing {
 
     /** What a node has to ask others for. */
     public enum Need {
-        /** It has a replica of the meta group. */
+        /** Its replica of the meta group supplies the map. */
         NOTHING,
         /** Gateways of older releases may ask it for the map. */
         WHOLE_MAP,

@@ -23,7 +23,7 @@ public record MetaRecovery(
         findings = ClusterImage.shared(findings);
     }
 
-    /** Until then no replica is removed, and nothing is deleted for its age. */
+    /** Until then the {@link RecoveryHold} applies, and nothing is deleted for its age. */
     public boolean awaitsCheck() {
         return checkedAtMs.isEmpty();
     }

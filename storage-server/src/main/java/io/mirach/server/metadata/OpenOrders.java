@@ -25,7 +25,7 @@ final class OpenOrders {
                 next = next.withoutReceipt(Receipt.Kind.VOLUME, volume.id().value());
                 continue;
             }
-            Volume kept = keptInTrash(withDeletedSnapshots(image, volume));
+            Volume kept = keptInTrash(map, withDeletedSnapshots(image, volume));
             if (volume.sealing().isPresent()) {
                 Sealing seal = volume.sealing().get();
                 kept = without(seal, kept);
@@ -60,23 +60,41 @@ final class OpenOrders {
             next =
                     next.withSnapshot(
                             new Snapshot(
-                                            id,
-                                            Adoption.nameOfFound(next, id),
-                                            gone.layer(),
-                                            gone.sizeBytes(),
-                                            Snapshot.State.READY,
-                                            gone.createdAtMs())
-                                    .on(gone.base()));
+                                    id,
+                                    Adoption.nameOfFound(next, id),
+                                    gone.layer(),
+                                    gone.sizeBytes(),
+                                    Snapshot.State.READY,
+                                    gone.createdAtMs(),
+                                    gone.base(),
+                                    gone.protection(),
+                                    gone.scheduled(),
+                                    Optional.empty(),
+                                    // Its set may have been aborted, and then is of no single
+                                    // instant.
+                                    Optional.empty(),
+                                    Optional.empty()));
         }
         return next;
     }
 
     /** What has a time in the trash, however short, stays until the recovery is ended. */
-    private static Volume keptInTrash(Volume volume) {
+    private static Volume keptInTrash(ClusterImage image, Volume volume) {
+        // Its last snapshot may come back here. It must not reclaim a name that was reused since.
+        boolean nameReused =
+                image.volumes()
+                        .holderOf(volume.name())
+                        .filter(holder -> !holder.id().equals(volume.id()))
+                        .isPresent();
         Optional<Trashed> kept =
                 volume.lifecycle()
                         .trashed()
-                        .map(t -> new Trashed(t.atMs(), Math.max(t.untilMs(), t.atMs() + 1)));
+                        .map(
+                                t ->
+                                        new Trashed(
+                                                t.atMs(),
+                                                Math.max(t.untilMs(), t.atMs() + 1),
+                                                t.keepsSnapshots() && !nameReused));
         return volume.with(volume.lifecycle().with(kept));
     }
 }

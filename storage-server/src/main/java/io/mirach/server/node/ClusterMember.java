@@ -182,17 +182,20 @@ public final class ClusterMember implements AutoCloseable {
                 Recorder.INTERVAL,
                 Recorder.INTERVAL,
                 () -> metaServices.recorder().tick(meta.leads()));
+        MetaMembership membership =
+                new MetaMembership(identity.asStorageNode().name(), System::nanoTime);
         new MapFollowing(
                         links.map(),
                         links.addresses(),
                         links.connections(),
                         threads.map,
-                        this::needOfMap)
+                        () -> needOfMap(membership))
                 .start();
     }
 
-    private MapFollowing.Need needOfMap() {
-        if (hosted.metaLog().isPresent()) {
+    private MapFollowing.Need needOfMap(MetaMembership membership) {
+        long leaderVersion = heartbeats.lastAnswer().map(HeartbeatReply::mapVersion).orElse(0L);
+        if (hosted.metaLog().isPresent() && membership.isCurrent(topology(), leaderVersion)) {
             return MapFollowing.Need.NOTHING;
         }
         if (identity.level() < ClusterLevel.MAP_IN_PARTS) {

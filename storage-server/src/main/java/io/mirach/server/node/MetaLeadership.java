@@ -10,6 +10,7 @@ import io.mirach.server.maintenance.Certification;
 import io.mirach.server.maintenance.MissedDeletions;
 import io.mirach.server.maintenance.Scrubs;
 import io.mirach.server.metadata.MetaRecovery;
+import io.mirach.server.metadata.RecoveryHold;
 import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.GroupStep;
 import io.mirach.server.placement.PlacementDriver;
@@ -110,10 +111,7 @@ final class MetaLeadership implements Outlook {
         long nowMs = time.nowMs();
         agenda.letExpire(time.expires() && !keepsAll);
         boolean again = Math.abs(nowMs - repeatedAtMs) >= AGAIN_MS;
-        List<Step> steps = new ArrayList<>(planGroups(image, nowMs, knowsVolumes));
-        if (keepsAll) {
-            steps.removeIf(GroupStep.RemoveReplica.class::isInstance);
-        }
+        List<Step> steps = new ArrayList<>(planGroups(image, recovery, nowMs, knowsVolumes));
         if (!knowsVolumes) {
             // Orders by a map that is behind would delete what it has missed.
             return steps;
@@ -130,7 +128,8 @@ final class MetaLeadership implements Outlook {
         return new VolumeAgenda(migration -> terms.leftMs(migration) == 0);
     }
 
-    private List<Step> planGroups(ClusterImage image, long nowMs, boolean knowsVolumes) {
+    private List<Step> planGroups(
+            ClusterImage image, Optional<MetaRecovery> recovery, long nowMs, boolean knowsVolumes) {
         if (groupsPlannedBy.filter(image::hasTopologyOf).isPresent()
                 && Math.abs(nowMs - groupsPlannedAtMs) < groupsRestMs(image)) {
             return List.of();
@@ -144,7 +143,16 @@ final class MetaLeadership implements Outlook {
         if (knowsVolumes) {
             missedDeletions.tend(image, sight);
         }
-        List<Step> steps = PlacementDriver.plan(image, sight);
+        RecoveryHold hold = RecoveryHold.of(image, recovery);
+        agenda.keep(hold.withOutages(image, sight.leaders().keySet()));
+        List<Step> steps = new ArrayList<>(PlacementDriver.plan(image, sight));
+        steps.removeIf(
+                step ->
+                        step instanceof GroupStep.RemoveReplica removal
+                                && hold.keepsReplicas(
+                                        image,
+                                        removal.group().placementGroup(),
+                                        removal.group().raftGroupId()));
         groupsSettled = steps.isEmpty();
         return steps;
     }

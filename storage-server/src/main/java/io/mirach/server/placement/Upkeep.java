@@ -6,6 +6,7 @@ import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.Trashed;
 import io.mirach.model.Volume;
+import io.mirach.server.metadata.RecoveryHold;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -21,7 +22,8 @@ public final class Upkeep {
      * @param nowMs the cluster's time
      * @param expires whether it is sure enough to delete by
      */
-    static List<Step> due(ClusterImage image, Volume volume, long nowMs, boolean expires) {
+    static List<Step> due(
+            ClusterImage image, Volume volume, long nowMs, boolean expires, RecoveryHold hold) {
         List<Step> steps = new ArrayList<>();
         if (volume.state() != Volume.State.AVAILABLE) {
             return steps;
@@ -30,7 +32,14 @@ public final class Upkeep {
             volume.lifecycle()
                     .schedule()
                     .ifPresent(s -> follow(s, image, volume, nowMs, expires, steps));
-        } else if (isOver(volume.lifecycle().trashed().orElseThrow(), nowMs, expires)
+            steps.removeIf(
+                    step ->
+                            step instanceof VolumeStep.DeleteScheduled due
+                                    && hold.covers(volume, due.snapshot()));
+        } else if (isOver(
+                        volume.lifecycle().trashed().orElseThrow(),
+                        nowMs,
+                        expires && !hold.covers(volume))
                 && !volume.keepsSnapshots()
                 && image.clonesOf(volume.id()).findAny().isEmpty()) {
             steps.add(new VolumeStep.PurgeVolume(volume));

@@ -5,6 +5,7 @@ import io.mirach.model.Migration;
 import io.mirach.model.Origin;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
+import io.mirach.server.metadata.RecoveryHold;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -42,9 +43,11 @@ public final class VolumeAgenda {
     private final Map<VolumeId, Due> queued = new HashMap<>();
     private final Map<VolumeId, Long> begunAtMs = new HashMap<>();
     private final Map<String, Set<VolumeId>> overQuota = new HashMap<>();
+    private final Set<VolumeId> held = new HashSet<>();
     private Optional<ClusterImage> last = Optional.empty();
     private long lastMs;
     private boolean expires = true;
+    private RecoveryHold hold = RecoveryHold.NONE;
 
     /**
      * @param isOver whether the window of a migration is
@@ -60,6 +63,15 @@ public final class VolumeAgenda {
             last.ifPresent(image -> image.volumes().keySet().forEach(id -> enqueue(id, lastMs)));
         }
         expires = allowed;
+    }
+
+    /** What the plans that follow must keep, whatever its age and its schedule's count. */
+    public void keep(RecoveryHold next) {
+        if (!next.equals(hold)) {
+            held.forEach(id -> enqueue(id, lastMs));
+            held.clear();
+            hold = next;
+        }
     }
 
     /**
@@ -141,7 +153,10 @@ public final class VolumeAgenda {
     }
 
     private List<Step> upkeep(ClusterImage image, Volume volume, long nowMs) {
-        List<Step> steps = Upkeep.due(image, volume, nowMs, expires);
+        List<Step> steps = Upkeep.due(image, volume, nowMs, expires, hold);
+        if (hold.covers(volume)) {
+            held.add(volume.id());
+        }
         if (steps.isEmpty()) {
             Upkeep.nextMs(volume, nowMs).ifPresent(atMs -> enqueue(volume.id(), atMs));
         } else {

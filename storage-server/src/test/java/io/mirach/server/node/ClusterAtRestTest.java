@@ -13,11 +13,13 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.Epoch;
 import io.mirach.model.Export;
+import io.mirach.model.GroupTable;
 import io.mirach.model.Lifecycle;
 import io.mirach.model.NodeDuty;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Replica;
+import io.mirach.model.ReplicaSet;
 import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.StorageNode;
 import io.mirach.model.Trashed;
@@ -51,6 +53,7 @@ import io.mirach.server.metadata.AccessCommand;
 import io.mirach.server.metadata.DirectMetaLog;
 import io.mirach.server.metadata.GroupCommand;
 import io.mirach.server.metadata.MetaFixtures;
+import io.mirach.server.metadata.MetaGeneration;
 import io.mirach.server.metadata.MetaRecovery;
 import io.mirach.server.metadata.NodeCommand;
 import io.mirach.server.metadata.SnapshotCommand;
@@ -223,10 +226,10 @@ class ClusterAtRestTest {
 
     // ---- what nodes and the gateway say ----
 
-    private NodeHeartbeat heartbeat(StorageNode node) {
+    private NodeHeartbeat heartbeat(StorageNode node, UUID metaGroupId) {
         UUID dir = node.dataDirs().get(0).id();
         Map<UUID, List<Replica>> groups = new HashMap<>();
-        groups.put(image().metaGroupId(), image().metaReplicas().replicas());
+        groups.put(metaGroupId, image().metaReplicas().replicas());
         image().placementGroups()
                 .values()
                 .forEach(g -> groups.put(g.raftGroupId(), g.replicaSet().replicas()));
@@ -293,7 +296,7 @@ class ClusterAtRestTest {
     private List<Step> second(Leader leader, Epoch epoch) {
         passedMs += 1000;
         for (int i = 1; i <= 3; i++) {
-            leader.hear(Opcode.HEARTBEAT, heartbeat(MetaFixtures.node(i)));
+            leader.hear(Opcode.HEARTBEAT, heartbeat(MetaFixtures.node(i), image().metaGroupId()));
         }
         if (passedMs % 5000 == 0) {
             leader.hear(
@@ -375,15 +378,19 @@ class ClusterAtRestTest {
     }
 
     @Test
-    void afterARecoveryOfTheMetaGroupNothingIsDeletedUntilAllIsChecked() {
+    void afterARecoveryOfTheMetaGroupNothingOlderIsDeletedUntilAllIsChecked() {
         Leader leader = new Leader();
         leader.leadership.roleChanged(new RoleChange(1, true, Optional.of(MetaFixtures.dir(1))));
         image().placementGroups().keySet().forEach(g -> log.log(new GroupCommand.ActivateGroup(g)));
         recover(new PlacementGroupId(3));
         // It has replicas that the map does not name. The groups hold a volume that the map lacks.
         log.log(new NodeCommand.AddNode(MetaFixtures.node(4), List.of())).orThrow();
-        assertThat(planned(leader, image(), false, Optional.empty()))
-                .doesNotHaveAnyElementsOfTypes(GroupStep.RemoveReplica.class);
+        UUID[] placedSince = {
+            recovered().metaGroupId(),
+            image().placementGroups().get(new PlacementGroupId(3)).raftGroupId()
+        };
+        assertThat(removals(planned(leader, recovered(), false, Optional.empty())))
+                .containsOnly(placedSince);
         assertThat(groupOrders).isEmpty();
 
         log.log(MetaFixtures.create("vm1")).orThrow();
@@ -392,19 +399,55 @@ class ClusterAtRestTest {
                         .get(VM1)
                         .inState(Volume.State.AVAILABLE)
                         .with(Lifecycle.NEW.with(Optional.of(new Trashed(1, 2))));
-        ClusterImage trashed = image().with(image().volumes().with(expired));
-        assertThat(planned(leader, trashed, true, Optional.empty()))
-                .doesNotHaveAnyElementsOfTypes(
-                        GroupStep.RemoveReplica.class, VolumeStep.PurgeVolume.class);
-        assertThat(planned(leader, trashed, true, Optional.of(begunAtMs)))
-                .hasAtLeastOneElementOfType(GroupStep.RemoveReplica.class)
-                .hasAtLeastOneElementOfType(VolumeStep.PurgeVolume.class);
+        ClusterImage trashed = recovered().with(image().volumes().with(expired));
+        List<Step> open = planned(leader, trashed, true, Optional.empty());
+        assertThat(open).doesNotHaveAnyElementsOfTypes(VolumeStep.PurgeVolume.class);
+        assertThat(removals(open)).containsOnly(placedSince);
+        List<Step> ended = planned(leader, trashed, true, Optional.of(begunAtMs));
+        assertThat(ended).hasAtLeastOneElementOfType(VolumeStep.PurgeVolume.class);
+        assertThat(removals(ended)).hasSize(1 + image().placementGroups().size());
+    }
+
+    /** The map in a new generation, in which only the replica set of pg3 has changed. */
+    private ClusterImage recovered() {
+        ClusterImage old = image();
+        UUID metaGroupId = MetaGeneration.next(old.metaGroupId(), 0, begunAtMs);
+        GroupTable groups = old.placementGroups();
+        for (PlacementGroup group : old.placementGroups().values()) {
+            long version = MetaGeneration.of(metaGroupId) + (group.id().value() == 3 ? 1 : 0);
+            groups =
+                    groups.with(group.with(new ReplicaSet(version, group.replicaSet().replicas())));
+        }
+        return new ClusterImage(
+                old.version(),
+                old.clusterId(),
+                metaGroupId,
+                old.metaReplicas(),
+                old.nodes(),
+                groups,
+                old.volumes(),
+                old.access(),
+                old.gateways(),
+                old.projects(),
+                old.layout());
+    }
+
+    private static List<UUID> removals(List<Step> steps) {
+        return steps.stream()
+                .filter(GroupStep.RemoveReplica.class::isInstance)
+                .map(step -> ((GroupStep.RemoveReplica) step).group().raftGroupId())
+                .toList();
     }
 
     private List<Step> planned(
             Leader leader, ClusterImage image, boolean stockTaken, Optional<Long> checkedAtMs) {
         passedMs += 1000;
-        image.nodes().values().forEach(node -> leader.hear(Opcode.HEARTBEAT, heartbeat(node)));
+        image.nodes()
+                .values()
+                .forEach(
+                        node ->
+                                leader.hear(
+                                        Opcode.HEARTBEAT, heartbeat(node, image.metaGroupId())));
         return leader.leadership.plan(
                 image,
                 Optional.of(

@@ -1,6 +1,7 @@
 package io.mirach.server.placement;
 
 import io.mirach.model.ClusterImage;
+import io.mirach.server.metadata.RecoveryHold;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -26,7 +27,10 @@ public final class WholePlan {
 
     public static List<Step> due(ClusterImage image, long nowMs, boolean expires) {
         return image.volumes().values().stream()
-                .flatMap(volume -> Upkeep.due(image, volume, nowMs, expires).stream())
+                .flatMap(
+                        volume ->
+                                Upkeep.due(image, volume, nowMs, expires, RecoveryHold.NONE)
+                                        .stream())
                 .toList();
     }
 }

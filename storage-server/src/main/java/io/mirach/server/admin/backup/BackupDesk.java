@@ -1,9 +1,11 @@
 package io.mirach.server.admin.backup;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import io.mirach.admin.backup.BackupView;
 import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.admin.backup.work.JobId;
 import io.mirach.admin.backup.work.JobReport;
+import io.mirach.admin.backup.work.Problems;
 import io.mirach.admin.backup.work.WorkRequest;
 import io.mirach.admin.backup.work.WorkView;
 import io.mirach.model.ClusterLevel;
@@ -20,11 +22,15 @@ import io.mirach.server.backup.Workers;
 import io.mirach.server.metadata.BackupCommand;
 import io.mirach.server.metadata.backup.BackupChange;
 import io.mirach.server.metadata.backup.Backups;
+import io.mirach.server.metadata.backup.Chain;
 import io.mirach.server.time.AgreedTime;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** What the parts of this package share, for one request. */
 public final class BackupDesk {
@@ -119,6 +125,35 @@ public final class BackupDesk {
                                 new MirachException(
                                         ErrorCode.NO_SUCH_VOLUME,
                                         "there is no volume '" + name + "'"));
+    }
+
+    /**
+     * A chain's backups, the oldest first. A recovered meta group may have missed some backups and
+     * expiries, so the store is asked about a frozen chain.
+     */
+    List<BackupView> backupsOf(Chain chain) {
+        List<BackupView> logged = chain.kept().stream().map(BackupReports::view).toList();
+        if (chain.phase() != Chain.Phase.FROZEN) {
+            return logged;
+        }
+        BackupView[] stored;
+        try {
+            stored =
+                    ask(
+                            new BackupJob.ListBackups(backups().store(chain.store()), chain.id()),
+                            BackupView[].class);
+        } catch (MirachException e) {
+            if (e.code() == ErrorCode.NO_SUCH_BACKUP) {
+                return logged;
+            }
+            throw Problems.thrown(reports().told(Problems.of(e)));
+        }
+        // Only the log knows the results of verifications.
+        Map<Long, BackupView> byNumber =
+                logged.stream().collect(Collectors.toMap(BackupView::number, each -> each));
+        return Stream.of(stored)
+                .map(each -> each.damaged() ? each : byNumber.getOrDefault(each.number(), each))
+                .toList();
     }
 
     long change(BackupChange change) {

@@ -28,6 +28,7 @@ import io.mirach.server.metadata.backup.WrappingKey;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Collectors;
@@ -75,7 +76,7 @@ public final class BackupReports {
         return backups.chains().values().stream().filter(this::sees);
     }
 
-    private Chain visible(UUID id) {
+    Chain visible(UUID id) {
         return Optional.ofNullable(backups.chains().get(id))
                 .filter(this::sees)
                 .orElseThrow(() -> Backups.missing("chain " + id, "mirach backup ls"));
@@ -114,11 +115,19 @@ public final class BackupReports {
         return schedules.flatMap(schedule -> schedule.chains().stream()).map(this::chain).toList();
     }
 
-    public Stream<BackupView> backupsOf(UUID chain) {
-        return visible(chain).kept().stream().map(BackupReports::view);
+    /** The chains that get no backups until a recovery is ended. */
+    public Set<UUID> paused() {
+        return backups.schedules().values().stream()
+                .filter(schedule -> pause(schedule).isPresent())
+                .flatMap(schedule -> schedule.chains().stream())
+                .collect(Collectors.toSet());
     }
 
-    private static BackupView view(Chain.Kept kept) {
+    Optional<Problem> pause(Schedule schedule) {
+        return plan.pause(schedule).map(this::told);
+    }
+
+    static BackupView view(Chain.Kept kept) {
         return new BackupView(
                 kept.number(),
                 kept.takenAtMs(),
@@ -187,7 +196,8 @@ public final class BackupReports {
                 !chores.isEmpty(),
                 subject.filter(any -> backingUp).flatMap(workers::progress),
                 chores.stream().flatMap(each -> workers.progress(each).stream()).findFirst(),
-                subject.filter(any -> backingUp).flatMap(this::problem),
+                schedule.flatMap(this::pause)
+                        .or(() -> subject.filter(any -> backingUp).flatMap(this::problem)),
                 chores.stream().flatMap(each -> problem(each).stream()).findFirst());
     }
 

@@ -7,9 +7,12 @@ import io.mirach.admin.backup.ChainView;
 import io.mirach.admin.backup.StoredChainView;
 import io.mirach.admin.backup.VolumeBackupsView;
 import io.mirach.admin.backup.work.BackupJob;
+import io.mirach.admin.backup.work.Problems;
 import io.mirach.model.VolumeId;
 import io.mirach.model.backup.BackupId;
 import io.mirach.model.backup.BackupStore;
+import io.mirach.model.backup.Problem;
+import io.mirach.protocol.MirachException;
 import io.mirach.server.admin.volume.NamedVolume;
 import io.mirach.server.backup.BackupPlan;
 import io.mirach.server.metadata.backup.BackupChange;
@@ -20,9 +23,13 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Stores, schedules and chains. */
 public final class ChainAdmin {
+    private static final Logger LOG = LoggerFactory.getLogger(ChainAdmin.class);
+
     // So many fit into a worker's answer, whatever their tags.
     private static final int CHAINS_PER_ANSWER = 32;
 
@@ -101,7 +108,29 @@ public final class ChainAdmin {
         desk.change(new BackupChange.Unschedule(chain));
     }
 
+    /** Without a worker or the store, it lists the backups that the log has. */
+    public Stream<BackupView> backupsOf(UUID id) {
+        Chain chain = desk.reports().visible(id);
+        try {
+            return desk.backupsOf(chain).stream();
+        } catch (MirachException e) {
+            LOG.warn(
+                    "Chain {} may have more backups in its store than are listed: {}",
+                    id,
+                    e.getMessage());
+            return chain.kept().stream().map(BackupReports::view);
+        }
+    }
+
+    private void requireNotPaused(Schedule schedule) {
+        Optional<Problem> pause = desk.reports().pause(schedule);
+        if (pause.isPresent()) {
+            throw Problems.thrown(pause.get());
+        }
+    }
+
     public ChainView backUp(UUID chain) {
+        desk.backups().scheduleOf(chain).ifPresent(this::requireNotPaused);
         long lastNumber = desk.change(new BackupChange.OrderBackup(chain));
         ordered(desk.backups().scheduleOf(chain).stream().toList());
         return desk.reports().view(desk.backups().chain(chain), lastNumber);
@@ -109,6 +138,9 @@ public final class ChainAdmin {
 
     public List<ChainView> demote(NamedVolume named, boolean demoted) {
         VolumeId volume = named.in(desk.leader().readyImage()).id();
+        if (demoted) {
+            desk.backups().schedulesOf(volume).forEach(this::requireNotPaused);
+        }
         desk.change(new BackupChange.Demote(volume, demoted));
         return ordered(desk.backups().schedulesOf(volume));
     }

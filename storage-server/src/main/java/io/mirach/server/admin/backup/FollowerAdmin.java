@@ -115,18 +115,20 @@ public final class FollowerAdmin {
                                                 && (tenant
                                                         || (chain.phase() == Chain.Phase.SCHEDULED
                                                                 && chain.split().isEmpty()))))
-                .filter(
-                        chain ->
-                                chain.kept().stream()
-                                        .anyMatch(
-                                                kept ->
-                                                        kept.takenAtMs()
-                                                                <= request.atMs()
-                                                                        .orElse(Long.MAX_VALUE)))
-                .max(
+                .sorted(
                         Comparator.comparing(
                                         (Chain chain) -> chain.phase() == Chain.Phase.SCHEDULED)
-                                .thenComparing(chain -> chain.terms().begunAtMs()));
+                                .thenComparing(chain -> chain.terms().begunAtMs())
+                                .reversed())
+                .filter(chain -> hasBackup(chain, request.atMs().orElse(Long.MAX_VALUE)))
+                .findFirst();
+    }
+
+    private boolean hasBackup(Chain chain, long untilMs) {
+        return chain.kept().stream().anyMatch(kept -> kept.takenAtMs() <= untilMs)
+                || (chain.terms().begunAtMs() <= untilMs
+                        && desk.backupsOf(chain).stream()
+                                .anyMatch(stored -> stored.takenAtMs() <= untilMs));
     }
 
     /** By the log, so that a store that has lost the backup cannot pass off an older one. */

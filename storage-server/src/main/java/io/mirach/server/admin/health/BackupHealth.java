@@ -17,6 +17,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
 import java.util.function.BinaryOperator;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -26,6 +28,7 @@ import java.util.stream.Stream;
 public record BackupHealth(
         BackupSummaryView summary,
         List<ChainView> chains,
+        Set<UUID> paused,
         List<RestoreView> restores,
         List<StandbyView> standbys,
         boolean lacksWorker,
@@ -53,6 +56,7 @@ public record BackupHealth(
         return new BackupHealth(
                 reports.summary(),
                 reports.chains(),
+                reports.paused(),
                 reports.restores(),
                 reports.standbys(),
                 reports.lacksWorker(),
@@ -68,6 +72,11 @@ public record BackupHealth(
                                         .filter(chain -> chain.successor().isPresent())
                                         .map(BackupHealth::split)),
                         reason("NO_BACKUP_WORKER", missingWorker()),
+                        reason(
+                                "BACKUPS_PAUSED",
+                                chains.stream()
+                                        .filter(this::isPaused)
+                                        .flatMap(BackupHealth::pause)),
                         failing(),
                         reason(
                                 "BACKUP_DAMAGED",
@@ -76,7 +85,9 @@ public record BackupHealth(
                                         .map(BackupHealth::damaged)),
                         reason(
                                 "BACKUP_LATE",
-                                chains.stream().filter(ChainView::late).map(this::lateChain)),
+                                chains.stream()
+                                        .filter(chain -> chain.late() && !isPaused(chain))
+                                        .map(this::lateChain)),
                         reason(
                                 "STANDBY_SUSPENDED",
                                 standbysThatAre(StandbyView.State.SUSPENDED)
@@ -180,7 +191,11 @@ public record BackupHealth(
     private Stream<Reason> failing() {
         List<Failure> all = new ArrayList<>();
         for (ChainView chain : chains) {
-            add(all, "the backup of " + chain.volume(), chain.store(), chain.problem());
+            add(
+                    all,
+                    "the backup of " + chain.volume(),
+                    chain.store(),
+                    chain.problem().filter(any -> !isPaused(chain)));
             add(
                     all,
                     "the upkeep of the backups of " + chain.volume(),
@@ -209,6 +224,26 @@ public record BackupHealth(
     private static void add(
             List<Failure> all, String work, String store, Optional<Problem> problem) {
         problem.ifPresent(found -> all.add(new Failure(work, store, found)));
+    }
+
+    private boolean isPaused(ChainView chain) {
+        return paused.contains(chain.id());
+    }
+
+    private static Stream<Finding> pause(ChainView chain) {
+        return chain
+                .problem()
+                .map(
+                        why ->
+                                new Finding(
+                                        chain.store()
+                                                + "/"
+                                                + chain.volume()
+                                                + ": "
+                                                + why.message()
+                                                + "; older backups do not expire, and standbys keep the last one",
+                                        why.remedy()))
+                .stream();
     }
 
     private static Finding split(ChainView chain) {

@@ -132,7 +132,7 @@ final class GroupHealth {
                                         + " from the replica on "
                                         + recovery.survivor()
                                         + ", with possible loss")
-                        + ": check what is on the volumes that use it"
+                        + ": check what is on the volumes that use it; their snapshots and backups do not expire until you end the recovery"
                         + (recovery.leftOn().isEmpty()
                                 ? ""
                                 : "; what it was before is kept on "

@@ -78,7 +78,7 @@ public final class RecoveredCluster {
                     StatusView.Health.WARN,
                     ClusterRecoveryView.RECOVERED,
                     what
-                            + ", and may have lost the last orders; volumes that differed from its map: "
+                            + ", and may have lost the last orders; snapshots and backups do not expire until you end the recovery; volumes that differed from its map: "
                             + findings.size(),
                     "check them and repeat the last orders, as docs/recovery.md says; then: "
                             + DISCARD,

@@ -41,10 +41,13 @@ class BackupHealthTest {
     private final List<RestoreView> restores = new ArrayList<>();
     private final List<StandbyView> standbys = new ArrayList<>();
 
+    private Set<UUID> paused = Set.of();
+
     private BackupHealth health() {
         return new BackupHealth(
                 new BackupSummaryView(workers, 1, 2, 7, standbys.size()),
                 chains,
+                paused,
                 restores,
                 standbys,
                 workers.isEmpty(),
@@ -109,6 +112,15 @@ class BackupHealthTest {
                         state,
                         Optional.empty(),
                         Optional.of(FULL)));
+    }
+
+    @Test
+    void aPausedChainIsNeitherLateNorFailing() {
+        chain("db", "paris", State.SCHEDULED, 90_000, Fault.LATE, Fault.FAILING);
+        paused = Set.of(ID);
+
+        assertThat(codes()).containsExactly("BACKUPS_PAUSED");
+        assertThat(health().reasons().get(0).remedy()).isEqualTo(FULL.remedy());
     }
 
     @Test

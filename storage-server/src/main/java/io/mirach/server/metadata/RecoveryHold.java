@@ -1,0 +1,106 @@
+package io.mirach.server.metadata;
+
+import io.mirach.model.ClusterImage;
+import io.mirach.model.PlacementGroup;
+import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Snapshot;
+import io.mirach.model.Volume;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/**
+ * What predates a recovery that the operator has not ended. Such a volume may have lost writes, so
+ * its snapshots do not expire and its backups are paused. Only the meta leader's plans consult the
+ * hold: it is not stored, and needs no level.
+ *
+ * @param generation of the recovered meta group, below which all older ids lie; 0 if none is open
+ * @param recoveredAtMs of the placement groups whose recovery is open
+ */
+public record RecoveryHold(long generation, Map<PlacementGroupId, Long> recoveredAtMs) {
+    public static final RecoveryHold NONE = new RecoveryHold(MetaGeneration.FIRST, Map.of());
+
+    public RecoveryHold {
+        recoveredAtMs = Map.copyOf(recoveredAtMs);
+    }
+
+    public static RecoveryHold of(ClusterImage image, Optional<MetaRecovery> ofMeta) {
+        Map<PlacementGroupId, Long> open = new HashMap<>();
+        for (PlacementGroup group : image.placementGroups().values()) {
+            group.recovery()
+                    .filter(recovery -> !recovery.discards())
+                    .ifPresent(recovery -> open.put(group.id(), recovery.orderedAtMs()));
+        }
+        return new RecoveryHold(
+                ofMeta.filter(MetaRecovery::awaitsCheck).isPresent()
+                        ? MetaGeneration.of(image.metaGroupId())
+                        : MetaGeneration.FIRST,
+                open);
+    }
+
+    /** Adds the groups without a leader: an outage may outlast retention, and end in a recovery. */
+    public RecoveryHold withOutages(ClusterImage image, Set<PlacementGroupId> withLeader) {
+        Map<PlacementGroupId, Long> all = new HashMap<>(recoveredAtMs);
+        image.placementGroups().keySet().stream()
+                .filter(group -> !withLeader.contains(group))
+                .forEach(group -> all.put(group, Long.MAX_VALUE));
+        return new RecoveryHold(generation, all);
+    }
+
+    public boolean covers(Volume volume) {
+        return covers(volume, volume.id().value(), volume.createdAtMs());
+    }
+
+    public boolean covers(Volume volume, Snapshot snapshot) {
+        return covers(volume, snapshot.id(), snapshot.createdAtMs());
+    }
+
+    private boolean covers(Volume volume, long id, long createdAtMs) {
+        return id < generation
+                || (!recoveredAtMs.isEmpty()
+                        && recoveredSince(volume, createdAtMs).findAny().isPresent());
+    }
+
+    private Stream<PlacementGroupId> recoveredSince(Volume volume, long sinceMs) {
+        return volume.slots().stream()
+                .filter(group -> recoveredAtMs.getOrDefault(group, Long.MIN_VALUE) >= sinceMs);
+    }
+
+    /**
+     * Whether to keep a Raft group's replicas that the map does not name. A recovery of the meta
+     * group sets the version of each replica set to the generation. So another version shows that
+     * the recovered map has placed that group itself, as it has the new meta group.
+     */
+    public boolean keepsReplicas(
+            ClusterImage image, Optional<PlacementGroupId> id, UUID raftGroupId) {
+        return generation != MetaGeneration.FIRST
+                && id.map(image.placementGroups()::get)
+                        .filter(
+                                group ->
+                                        group.replicaSet().version() == generation
+                                                || !group.raftGroupId().equals(raftGroupId))
+                        .isPresent();
+    }
+
+    /** The commands that release a volume. */
+    public String commandsToEnd(Volume volume) {
+        List<String> commands = new ArrayList<>();
+        if (volume.id().value() < generation) {
+            commands.add("mirach cluster recover --discard-old");
+        }
+        List<PlacementGroupId> groups =
+                recoveredSince(volume, volume.createdAtMs()).distinct().toList();
+        if (!groups.isEmpty()) {
+            commands.add(
+                    "mirach pg recover "
+                            + (groups.size() == 1 ? "pg" + groups.get(0).value() : "all")
+                            + " --discard-old");
+        }
+        return String.join("; ", commands);
+    }
+}
