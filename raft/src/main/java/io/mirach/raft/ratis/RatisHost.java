@@ -1,5 +1,6 @@
 package io.mirach.raft.ratis;
 
+import java.nio.file.Path;
 import io.mirach.raft.BackfillListener;
 import io.mirach.raft.CopyControl;
 import io.mirach.raft.LogPosition;
@@ -106,6 +107,11 @@ public final class RatisHost implements RaftHost {
 
     private Instant now() {
         return Instant.ofEpochMilli(timer.wallTimeMs());
+    }
+
+    /** Deletes the files that a start would delete. No host may have the directory open. */
+    public static void deleteSpareFiles(Path storageDir) throws IOException {
+        ReplicaFiles.open(storageDir);
     }
 
     /** The same without anybody who backfills. */

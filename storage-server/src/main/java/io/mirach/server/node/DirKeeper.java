@@ -125,10 +125,15 @@ final class DirKeeper implements AutoCloseable {
                         .filter(
                                 disk ->
                                         !lives.containsKey(id)
-                                                && disk.sight().availableBytes()
-                                                        >= RETRY_FREE_BYTES);
+                                                && (disk.sight().availableBytes() >= RETRY_FREE_BYTES || reopensOnBallast(disk)));
         ready.ifPresent(disk -> disks.renew(disk.path()).look());
         return ready.isPresent();
+    }
+
+    /** The last part of a ballast is kept for a start of the node. */
+    private static boolean reopensOnBallast(Disk disk) {
+        return disk.fault().filter(DiskFault::isOfSpace).isPresent()
+                && Ballast.outlastsRelease(disk.sight().ballastBytes());
     }
 
     /** Does what the map and the disks ask for now. */
@@ -178,7 +183,7 @@ final class DirKeeper implements AutoCloseable {
         if (fault.isPresent()) {
             faults.put(id, fault.get());
             boolean last =
-                    lives.values().stream().allMatch(other -> other == life || other.hasEnded());
+                    lives.values().stream().allMatch(other -> other == life || other.hasEnded()) && !reopensOnBallast(life.disk());
             life.end();
             if (started && !closed && (last || fault.get().isOfNewerRelease())) {
                 closed = true;

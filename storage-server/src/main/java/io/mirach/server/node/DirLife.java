@@ -65,6 +65,7 @@ final class DirLife {
                     try {
                         locked.join();
                         NodeDir dir = disk.dir().orElseThrow();
+                        dir.freeGarbageIfFull();
                         usage = new DiskUsage(dir);
                         space = usage.measure();
                         opened(opener.open(dir));
@@ -94,17 +95,33 @@ final class DirLife {
         if (stalledTicks >= Disk.HUNG_TICKS) {
             disk.hangs();
         } else if (measuring.compareAndSet(false, true)) {
-            thread.execute(this::measure);
+            HostedDir dir = hosted.orElseThrow();
+ thread.execute(() -> measure(dir));
         }
     }
 
-    private void measure() {
+    private void measure(HostedDir dir) {
         try {
             space = usage.measure();
+            growBallast(dir);
         } catch (IOException e) {
             LOG.warn("cannot measure {}: {}", disk.path(), e.toString());
         } finally {
             measuring.set(false);
+        }
+    }
+
+    private void growBallast(HostedDir dir) {
+        Ballast ballast = new Ballast(disk.path());
+        long bytes = ballast.nextBytes(space, dir.host().groups().size());
+        // The mount point of a disk that was pulled must stay empty.
+        if (bytes > ballast.bytes() && NodeDir.idAt(disk.path()).equals(Optional.of(id))) {
+            try {
+                ballast.growTo(bytes);
+            } catch (IOException e) {
+                LOG.warn("cannot grow the ballast of {}: {}", disk.path(), e.toString());
+            }
+            disk.look();
         }
     }
 
@@ -155,6 +172,7 @@ final class DirLife {
             open = hosted;
             hosted = Optional.empty();
         }
+        Optional.ofNullable(usage).ifPresent(DiskUsage::close);
         try {
             open.ifPresent(HostedDir::close);
         } catch (RuntimeException e) {

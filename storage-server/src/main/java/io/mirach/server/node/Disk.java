@@ -46,8 +46,8 @@ final class Disk {
             String device,
             String fileSystem,
             long capacityBytes,
-            long availableBytes) {
-        static final Sight NOTHING = new Sight(Optional.empty(), "", "", 0, 0);
+            long availableBytes, long ballastBytes) {
+        static final Sight NOTHING = new Sight(Optional.empty(), "", "", 0, 0, 0);
     }
 
     private final Path path;
@@ -154,7 +154,7 @@ final class Disk {
                             store.name(),
                             fileSystem,
                             store.getTotalSpace(),
-                            store.getUsableSpace());
+                            store.getUsableSpace(), new Ballast(path).bytes());
         } catch (IOException e) {
             LOG.debug("nothing is seen at {}", path, e);
             sight = Sight.NOTHING;

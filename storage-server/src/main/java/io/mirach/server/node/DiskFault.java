@@ -19,12 +19,15 @@ record DiskFault(String what, Throwable cause) {
 
     /** Whether space, descriptors, memory or a port were lacking: that says nothing of the disk. */
     boolean isShortage() {
-        return isOfAddress()
+        return isOfAddress() || isOfSpace()
                 || causes().anyMatch(
                                 each ->
                                         each instanceof OutOfMemoryError
-                                                || StoreException.isShortage(each.getMessage())
-                                                || SPACE.matcher(each.toString()).find());
+                                                || StoreException.isShortage(each.getMessage()));
+    }
+
+    boolean isOfSpace() {
+        return causes().anyMatch(each -> SPACE.matcher(each.toString()).find());
     }
 
     boolean isOfAddress() {

@@ -1,5 +1,9 @@
 package io.mirach.server.node;
 
+import io.mirach.server.store.OfflineReclaim;
+import io.mirach.raft.ratis.RatisHost;
+import java.nio.file.FileStore;
+import java.io.File;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.mirach.model.ClusterLevel;
@@ -35,6 +39,7 @@ import org.slf4j.LoggerFactory;
  * secured            empty; says that the node must not serve without its state-dir
  * disks.json         all data dirs of the node, from level 4 on
  * lock
+ * mirach-ballast     space for a start on a full disk
  * raft/              logs
  * store/             RocksDB
  * </pre>
@@ -69,6 +74,7 @@ public final class NodeDir implements AutoCloseable {
             try {
                 NodeDir dir = new NodeDir(path, lock, readIdentity(path, nodeName));
                 dir.closeToOthers();
+                dir.releaseBallastIfFull();
                 return dir;
             } catch (IOException | RuntimeException e) {
                 lock.close();
@@ -99,6 +105,22 @@ public final class NodeDir implements AutoCloseable {
             if (!restrict(part)) {
                 LOG.warn("other users may be able to read {}; next: chmod 700 {}", part, part);
             }
+        }
+    }
+
+    /** Before anything else writes: the state-dir may be on the same disk. */
+    private void releaseBallastIfFull() throws IOException {
+        FileStore disk = Files.getFileStore(path);
+        new Ballast(path).releaseIfFull(disk.getTotalSpace(), disk.getUsableSpace());
+    }
+
+    /** For a disk whose ballast was missing or too small. Before the store opens; may take long. */
+    void freeGarbageIfFull() throws IOException {
+        File disk = path.toFile();
+        long neededBytes = Ballast.openingBytes(disk.getTotalSpace());
+        if (disk.getUsableSpace() < neededBytes) {
+            RatisHost.deleteSpareFiles(raftPath());
+            OfflineReclaim.run(storePath(), () -> disk.getUsableSpace() >= neededBytes);
         }
     }
 
@@ -250,7 +272,7 @@ public final class NodeDir implements AutoCloseable {
 
     /** Whether a folder has nothing but what a new file system has, or {@link #open} leaves. */
     static boolean isBlank(Path path) throws IOException {
-        Set<String> harmless = Set.of("lost+found", LOCK_FILE, "raft", "store");
+        Set<String> harmless = Set.of("lost+found", LOCK_FILE, Ballast.FILE, "raft", "store");
         try (Stream<Path> entries = Files.list(path)) {
             return entries.allMatch(each -> harmless.contains(each.getFileName().toString()));
         }

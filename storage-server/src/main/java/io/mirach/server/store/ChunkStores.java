@@ -48,7 +48,7 @@ public final class ChunkStores implements AutoCloseable {
     private static final String CHUNK_PREFIX = "pg-";
     private static final String META_PREFIX = "meta-";
 
-    private static final String SEGMENTS = "segments";
+    static final String SEGMENTS = "segments";
 
     private final Path dir;
     private final RocksDB db;
