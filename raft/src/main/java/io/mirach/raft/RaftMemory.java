@@ -14,6 +14,11 @@ public final class RaftMemory {
     public static final RaftMemory OF_PROCESS =
             new RaftMemory(Runtime.getRuntime().maxMemory(), PlatformDependent.maxDirectMemory());
 
+    // The write buffer of a log, and what the few larger ones take on top.
+    private static final long LOG_BUFFER_BYTES = 1280 << 10;
+    private static final long LARGE_BUFFERS_BYTES = 24 << 20;
+    private static final long MIN_REQUEST_BYTES = 32 << 20;
+
     private final long heapBytes;
     private final long directBytes;
     private final Budget entries;
@@ -58,6 +63,16 @@ public final class RaftMemory {
     /** How many entries a log keeps, and takes between two checkpoints. Each costs 4 bytes. */
     public long keptEntriesPerReplica() {
         return Math.max(1, heapBytes / 256 / replicas());
+    }
+
+    /** What a leader may send a follower ahead of its answers. All of it can queue there. */
+    public long windowBytesPerFollower() {
+        return heapBytes / 6 / replicas();
+    }
+
+    /** The direct memory for the requests of clients: they and the logs share five eighths. */
+    public long requestBytes() {
+        return Math.max(MIN_REQUEST_BYTES, directBytes / 8 * 5 - LARGE_BUFFERS_BYTES - replicas() * LOG_BUFFER_BYTES);
     }
 
     /** What may wait for the socket towards one peer. A leader has about two such connections. */

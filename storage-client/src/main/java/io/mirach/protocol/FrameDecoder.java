@@ -29,6 +29,7 @@ public final class FrameDecoder extends ChannelInboundHandlerAdapter {
     private int error;
     private int bodyBytes;
     private ByteBuf body;
+    private int bytesToSkip;
 
     /** From the next frame on. */
     public void limit(int bodyBytes) {
@@ -40,6 +41,20 @@ public final class FrameDecoder extends ChannelInboundHandlerAdapter {
         return body == null ? 0 : bodyBytes;
     }
 
+    /** Of the frame that {@link #arrivingBytes} speaks of. */
+    public int arrivingOpcode() {
+        return opcode;
+    }
+
+    /** Frees that frame, if there is one. A {@link SkippedFrame} follows at its end. */
+    public void skipArriving() {
+        if (body != null) {
+            bytesToSkip = body.writableBytes();
+            body.release();
+            body = null;
+        }
+    }
+
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         if (!(message instanceof ByteBuf in)) {
@@ -48,6 +63,10 @@ public final class FrameDecoder extends ChannelInboundHandlerAdapter {
         }
         try {
             while (!broken && in.isReadable()) {
+                if (bytesToSkip > 0) {
+                    skip(ctx, in);
+                    continue;
+                }
                 if (!inBody && !readHeader(ctx, in)) {
                     continue;
                 }
@@ -62,6 +81,17 @@ public final class FrameDecoder extends ChannelInboundHandlerAdapter {
             }
         } finally {
             in.release();
+        }
+    }
+
+    private void skip(ChannelHandlerContext ctx, ByteBuf in) {
+        int bytes = Math.min(bytesToSkip, in.readableBytes());
+        in.skipBytes(bytes);
+        bytesToSkip -= bytes;
+        if (bytesToSkip == 0) {
+            inBody = false;
+            header.clear();
+            ctx.fireUserEventTriggered(new SkippedFrame(opcode, requestId));
         }
     }
 

@@ -57,6 +57,16 @@ public final class BlockStatusRequestCodec {
         return Body.decode(body, FORMAT, BlockStatusRequestCodec::read);
     }
 
+    /** As {@link ReadRequestCodec#replyBytesAtMost}, for the runs of the answer. */
+    public static long replyBytesAtMost(ByteBuf body) {
+        if (body.readableBytes() < BYTES) {
+            return 0;
+        }
+        int maxRunsAt = body.readerIndex() + BYTES - 1 - Integer.BYTES;
+        long runs = Math.min(body.getInt(maxRunsAt), body.getLong(maxRunsAt - Long.BYTES));
+        return Math.max(0, Math.min(runs, BlockStatusReply.MAX_RUNS)) * 2 * Long.BYTES;
+    }
+
     private static BlockStatusRequest read(ByteBuf in) {
         Body.require(
                 in.readableBytes() >= BYTES - 1,

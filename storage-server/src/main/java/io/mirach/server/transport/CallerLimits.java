@@ -34,6 +34,7 @@ final class CallerLimits {
     private static final int MAX_NODE_MESSAGE_BYTES = 8 << 20;
     // So clients never take all of the 16,384 places of those who wait for the cluster map.
     private static final int MIN_CHARGE_BYTES = 1 << 10;
+private static final int MIN_ARRIVING_BYTES = 8 << 20;
 
     final Shares connections;
     final Shares arrivingBytes;
@@ -45,8 +46,8 @@ final class CallerLimits {
         this.arrivingBytes =
                 new Shares(
                         "the memory for arriving frames",
-                        config.maxBytesInAll() / 4 * 5,
-                        config.maxBytesInAll() / 8);
+                        Math.max(MIN_ARRIVING_BYTES, config.maxBytesInAll() / 3),
+                        config.maxBytesInAll() / 24);
     }
 
     /** As {@link RequestHandler#handle}. A message counts as unpacked, until it is answered. */

@@ -1,5 +1,6 @@
 package io.mirach.server.transport;
 
+import io.mirach.raft.RaftMemory;
 import io.mirach.client.transport.ClusterSocket;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.client.transport.NodeAddress;
@@ -79,7 +80,7 @@ public final class NativeServer implements AutoCloseable {
                 new DefaultChannelGroup("native", GlobalEventExecutor.INSTANCE, true);
         RequestRoutes routes =
                 new RequestRoutes(handlers, hello, authenticator, new CallerLimits(config));
-        RequestMemory memory = new RequestMemory(config.maxBytesInAll());
+        RequestMemory memory = new RequestMemory(() -> Math.min(config.maxBytesInAll(), RaftMemory.OF_PROCESS.requestBytes()));
         ServerBootstrap bootstrap =
                 new ServerBootstrap()
                         .group(loops.group())

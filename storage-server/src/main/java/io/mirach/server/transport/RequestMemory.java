@@ -1,5 +1,6 @@
 package io.mirach.server.transport;
 
+import java.util.function.LongSupplier;
 import io.mirach.protocol.Shares;
 import java.util.HashMap;
 import java.util.Map;
@@ -19,12 +20,15 @@ final class RequestMemory {
         int connections;
     }
 
-    private final long maxBytes;
+    private static final int PINNED_PART = 6;
+
+    private final LongSupplier limit;
+    private final AtomicLong pinnedBytes = new AtomicLong();
     private final AtomicLong bytes = new AtomicLong();
     private final Map<Shares.Party, Share> shares = new HashMap<>();
 
-    RequestMemory(long maxBytes) {
-        this.maxBytes = maxBytes;
+    RequestMemory(LongSupplier maxBytes) {
+        this.limit = maxBytes;
     }
 
     Account newAccount() {
@@ -80,6 +84,7 @@ final class RequestMemory {
          * @param ofRequest what it takes itself: one alone is always admitted
          */
         boolean admits(long ofRequest) {
+long maxBytes = limit.getAsLong();
             long all = bytes.get();
             long most = leavesReserve ? maxBytes - all : maxBytes / 2;
             return (all <= maxBytes && share.bytes.get() <= most) || all <= ofRequest;
@@ -87,7 +92,23 @@ final class RequestMemory {
 
         /** Whether the peer holds far more than its reads and writes are ever given. */
         boolean isOverdrawn() {
-            return share.bytes.get() > maxBytes / 4 * 3;
+            return share.bytes.get() > limit.getAsLong() / 4 * 3;
+        }
+
+        /** Whether a request may keep so many bytes of a receive buffer alive beside its own. */
+        boolean tryPin(int more) {
+            if (more == 0 || pinnedBytes.addAndGet(more) <= limit.getAsLong() / PINNED_PART) {
+                return true;
+            }
+            unpin(more);
+            return false;
+        }
+
+        /** Any thread. */
+        void unpin(int fewer) {
+            if (fewer != 0) {
+                pinnedBytes.addAndGet(-fewer);
+            }
         }
 
         long ownBytes() {

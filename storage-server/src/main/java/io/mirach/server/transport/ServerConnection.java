@@ -1,5 +1,7 @@
 package io.mirach.server.transport;
 
+import io.mirach.protocol.SkippedFrame;
+import java.util.function.IntPredicate;
 import io.mirach.client.transport.WriteBatch;
 import io.mirach.model.trust.Caller;
 import io.mirach.protocol.BrokenFrame;
@@ -13,7 +15,6 @@ import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.Shares;
 import io.mirach.protocol.cluster.Hello;
-import io.mirach.protocol.data.ReadRequestCodec;
 import io.mirach.tls.Token;
 import io.mirach.tls.Visitor;
 import io.netty.buffer.ByteBuf;
@@ -127,10 +128,7 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
             channel.close();
             return;
         }
-        long charge = frame.body().readableBytes();
-        if (frame.opcode() == Opcode.READ.number()) {
-            charge += ReadRequestCodec.replyBytesAtMost(frame.body());
-        }
+        long charge = RequestCost.bytes(frame);
         memory.add(charge);
         requestsInFlight++;
         regulate();
@@ -153,14 +151,10 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
             reply(frame, charge, Unpooled.EMPTY_BUFFER);
             return;
         }
-        if (isData(frame.opcode()) && !memory.admits(charge)) {
-            frame.body().release();
-            refuse(
-                    frame,
-                    charge,
-                    new MirachException(
-                            ErrorCode.BACK_PRESSURED, "too many requests are in memory"));
-            return;
+        if (RequestCost.isData(frame.opcode()) && !memory.admits(charge)) {
+frame.body().release();
+refuseForMemory(frame, charge);
+return;
         }
         Optional<RequestHandler> handler = routes.handlerOf(frame.opcode());
         if (handler.isEmpty()) {
@@ -180,17 +174,21 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
             refuse(frame, charge, refusal.get());
             return;
         }
+        handle(frame, charge, handler.get(), caller);
+    }
+
+    private void handle(Frame frame, long charge, RequestHandler handler, Caller caller) {
+        int wanted = RequestCost.pinnedBytes(frame);
+        int pinned = memory.tryPin(wanted) ? wanted : 0;
         CompletableFuture<ByteBuf> answer;
         try {
             answer =
                     routes.limits()
                             .handle(
                                     routes.opcode(frame.opcode()),
-                                    handler.get(),
-                                    caller,
-                                    party,
-                                    frame.body());
+                                    handler, caller, party, pinned == wanted ? frame.body() : copied(frame.body()));
         } catch (RuntimeException e) {
+memory.unpin(pinned);
             refuse(frame, charge, e);
             return;
         }
@@ -200,6 +198,7 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
         }
         answer.whenComplete(
                 (body, failure) -> {
+memory.unpin(pinned);
                     if (failure != null) {
                         refuse(frame, charge, failure);
                     } else if (body == null) {
@@ -210,11 +209,18 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
                 });
     }
 
-    /**
-     * Whether it may be large and its sender waits and tries again: all others keep the node going.
-     */
-    private static boolean isData(int opcode) {
-        return opcode == Opcode.WRITE.number() || opcode == Opcode.READ.number();
+    /** Takes ownership. The copy lets the receive buffer go. */
+    private ByteBuf copied(ByteBuf slice) {
+        try {
+            int bytes = slice.readableBytes();
+            return channel.alloc().directBuffer(bytes, bytes).writeBytes(slice);
+        } finally {
+            slice.release();
+        }
+    }
+
+    private void refuseForMemory(Frame frame, long charge) {
+        refuse(frame, charge, new MirachException(ErrorCode.BACK_PRESSURED, "too many requests are in memory"));
     }
 
     private void hello(Frame frame, long charge) {
@@ -292,9 +298,10 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
         if (!caller.isUnchecked()) {
             Shares.Held connection = routes.limits().connections.take(party, 1);
             channel.closeFuture().addListener(closed -> connection.close());
-            channel.pipeline()
-                    .addLast(new ArrivingFrames(frames, routes.limits().arrivingBytes, party));
-        }
+}
+// The messages of nodes keep the cluster together.
+IntPredicate isCharged = caller.isUnchecked() ? RequestCost::isData : opcode -> true;
+channel.pipeline().addLast(new ArrivingFrames(frames, routes.limits().arrivingBytes, party, isCharged, config.stallTimeout()));
         Runnable leave = memory.join(party, !caller.isUnchecked() && !party.administers());
         channel.closeFuture().addListener(closed -> leave.run());
     }
@@ -457,6 +464,12 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
 
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+        if (event instanceof SkippedFrame skipped) {
+            requestsInFlight++;
+            regulate();
+            refuseForMemory(new Frame(false, skipped.opcode(), skipped.requestId(), 0, Unpooled.EMPTY_BUFFER), 0);
+            return;
+        }
         if (!(event instanceof BrokenFrame broken)) {
             ctx.fireUserEventTriggered(event);
             return;

@@ -3,6 +3,8 @@ package io.mirach.server.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.concurrent.TimeUnit;
+import java.time.Duration;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.model.trust.Caller;
 import io.mirach.model.trust.Role;
@@ -57,10 +59,10 @@ class CallerLimitsTest {
     void framesThatAreOnlyBegunCountForTheirCaller() {
         Shares memory = new Shares("memory", 3 * MIB, 0);
         EmbeddedChannel first = begin(memory, "a");
-        assertThat(first.isOpen()).isTrue();
-        assertThat(begin(memory, "a").isOpen()).isFalse();
+        assertThat(arrivingBytes(first)).isEqualTo(MIB);
+        assertThat(arrivingBytes(begin(memory, "a"))).isZero();
         EmbeddedChannel other = begin(memory, "b");
-        assertThat(other.isOpen()).isTrue();
+        assertThat(arrivingBytes(other)).isEqualTo(MIB);
 
         first.writeInbound(Unpooled.wrappedBuffer(new byte[MIB]));
         first.<Frame>readInbound().body().release();
@@ -68,11 +70,27 @@ class CallerLimitsTest {
         assertThat(memory.tryTake(Shares.Party.at("a"), 3 * MIB / 2)).isPresent();
     }
 
+    @Test
+    void aFrameThatStallsGivesItsMemoryBack() {
+        Shares memory = new Shares("memory", 3 * MIB, 0);
+        EmbeddedChannel stalled = begin(memory, "a");
+
+        stalled.advanceTimeBy(15, TimeUnit.SECONDS);
+        stalled.runScheduledPendingTasks();
+
+        assertThat(arrivingBytes(stalled)).isZero();
+        assertThat(memory.tryTake(Shares.Party.at("a"), 3 * MIB / 2)).isPresent();
+    }
+
+    private static int arrivingBytes(EmbeddedChannel channel) {
+        return channel.pipeline().get(FrameDecoder.class).arrivingBytes();
+    }
+
     private static EmbeddedChannel begin(Shares memory, String caller) {
         FrameDecoder frames = new FrameDecoder();
         EmbeddedChannel channel =
                 new EmbeddedChannel(
-                        frames, new ArrivingFrames(frames, memory, Shares.Party.at(caller)));
+                        frames, new ArrivingFrames(frames, memory, Shares.Party.at(caller), opcode -> true, Duration.ofSeconds(15)));
         channel.writeInbound(
                 Unpooled.buffer()
                         .writeInt(12 + MIB)
@@ -85,7 +103,7 @@ class CallerLimitsTest {
 
     @Test
     void twoClientsLeaveMemoryForTheBlocksOfAThird() {
-        RequestMemory memory = new RequestMemory(64);
+        RequestMemory memory = new RequestMemory(() -> 64);
         for (int gets : List.of(32, 16, 8)) {
             RequestMemory.Account account = memory.newAccount();
             account.join(Shares.Party.at("host-" + gets), true);

@@ -171,7 +171,7 @@ class RequestMemoryTest {
 
     @Test
     void aRequestThatIsAloneIsAdmittedHoweverLargeItIs() {
-        RequestMemory memory = new RequestMemory(8);
+        RequestMemory memory = new RequestMemory(() -> 8);
         RequestMemory.Account large = memory.newAccount();
         RequestMemory.Account small = memory.newAccount();
         large.add(10);

@@ -1,5 +1,6 @@
 package io.mirach.raft.ratis.peer;
 
+import java.util.function.LongSupplier;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.OptionalLong;
@@ -21,9 +22,17 @@ final class AppendWindow {
 
     // Requests with entries, in the order of their entries.
     private final Deque<Sent> inFlight = new ArrayDeque<>();
+    private final LongSupplier shareBytes;
     private long bytesInFlight;
     private long resets;
     private boolean open;
+
+    /**
+     * @param shareBytes this window's part of a node's memory
+     */
+    AppendWindow(LongSupplier shareBytes) {
+        this.shareBytes = shareBytes;
+    }
 
     boolean isEmpty() {
         return inFlight.isEmpty();
@@ -32,7 +41,7 @@ final class AppendWindow {
     /** Whether entries may be sent. */
     boolean hasRoom() {
         return inFlight.isEmpty()
-                || open && inFlight.size() < MAX_REQUESTS && bytesInFlight < MAX_BYTES;
+                || open && inFlight.size() < MAX_REQUESTS && bytesInFlight < Math.min(MAX_BYTES, shareBytes.getAsLong());
     }
 
     /** A request is being sent. */

@@ -63,7 +63,7 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
 
     // ---- Confined to the loop ----
 
-    private final AppendWindow window = new AppendWindow();
+    private final AppendWindow window;
     private final EntryReader reader;
     private int errors;
     private long pausedUntilNanos;
@@ -82,6 +82,7 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
             Supplier<CompletableFuture<Boolean>> contradicts) {
         super(server, leader, follower);
         this.link = link;
+this.window = new AppendWindow(link::windowBytes);
         this.past = new FollowerPast(follower, link.loop(), contradicts);
         this.reader =
                 new EntryReader(

@@ -256,6 +256,11 @@ final class PeerLink {
                 });
     }
 
+    /** See {@link io.mirach.raft.RaftMemory#windowBytesPerFollower}. */
+    long windowBytes() {
+        return settings.memory().windowBytesPerFollower();
+    }
+
     private void limitUnsent() {
         long share = settings.memory().unsentBytesPerConnection();
         int most = (int) Math.max(MIN_UNSENT_BYTES, Math.min(MAX_UNSENT_BYTES, share));

@@ -2,6 +2,7 @@ package io.mirach.raft.ratis.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mirach.raft.RaftMemory;
 import io.mirach.raft.ratis.peer.AppendWindow.Sent;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -12,7 +13,8 @@ import org.junit.jupiter.api.Test;
 class AppendWindowTest {
     private static final AppendEntriesRequestProto HEARTBEAT =
             AppendEntriesRequestProto.getDefaultInstance();
-    private final AppendWindow window = new AppendWindow();
+    private final RaftMemory memory = new RaftMemory(512 << 20, 256 << 20);
+    private final AppendWindow window = new AppendWindow(memory::windowBytesPerFollower);
 
     private static AppendEntriesRequestProto entry(long index, int bytes) {
         return AppendEntriesRequestProto.newBuilder()
@@ -23,6 +25,18 @@ class AppendWindowTest {
                                         StateMachineLogEntryProto.newBuilder()
                                                 .setLogData(ByteString.copyFrom(new byte[bytes]))))
                 .build();
+    }
+
+    @Test
+    void manyReplicasLeaveLessForEachWindowAndForRequests() {
+        window.open();
+        window.add(entry(1, 2 << 20));
+        assertThat(window.hasRoom()).isTrue();
+        for (int i = 0; i < 64; i++) {
+            memory.entries().open();
+        }
+        assertThat(window.hasRoom()).isFalse();
+        assertThat(memory.requestBytes()).isEqualTo(56 << 20);
     }
 
     @Test
