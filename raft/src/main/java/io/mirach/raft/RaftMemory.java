@@ -72,7 +72,9 @@ public final class RaftMemory {
 
     /** The direct memory for the requests of clients: they and the logs share five eighths. */
     public long requestBytes() {
-        return Math.max(MIN_REQUEST_BYTES, directBytes / 8 * 5 - LARGE_BUFFERS_BYTES - replicas() * LOG_BUFFER_BYTES);
+        return Math.max(
+                MIN_REQUEST_BYTES,
+                directBytes / 8 * 5 - LARGE_BUFFERS_BYTES - replicas() * LOG_BUFFER_BYTES);
     }
 
     /** What may wait for the socket towards one peer. A leader has about two such connections. */

@@ -17,6 +17,11 @@ import org.pcollections.TreePSet;
 public final class VolumeTable extends IdTable<VolumeId, Volume> {
     public static final VolumeTable EMPTY = new VolumeTable();
 
+    /** Volumes in any state, and their snapshots, hidden ones included. */
+    public record Count(long volumes, long snapshots) {
+        private static final Count NONE = new Count(0, 0);
+    }
+
     private final VolumeIndex<String> byName;
     private final VolumeIndex<VolumeId> byParent;
     // By project: those in the trash, and those with deleted snapshots.
@@ -27,6 +32,8 @@ public final class VolumeTable extends IdTable<VolumeId, Volume> {
     private final long existingBytes;
     private final TreePMap<String, Project.Use> useOfProjects;
     private final TreePMap<PlacementGroupId, Integer> slotsOfGroups;
+    private final TreePMap<PlacementGroupId, Count> countsOfGroups;
+    private final long snapshotCount;
     // By the group of slot 0, which tells the pool.
     private final TreePMap<PlacementGroupId, Long> bytesOfGroups;
     private final TreePMap<String, TreePMap<PlacementGroupId, Long>> bytesOfProjects;
@@ -42,6 +49,8 @@ public final class VolumeTable extends IdTable<VolumeId, Volume> {
         existingBytes = 0;
         useOfProjects = TreePMap.empty();
         slotsOfGroups = TreePMap.empty();
+        countsOfGroups = TreePMap.empty();
+        snapshotCount = 0;
         bytesOfGroups = TreePMap.empty();
         bytesOfProjects = TreePMap.empty();
     }
@@ -71,8 +80,16 @@ public final class VolumeTable extends IdTable<VolumeId, Volume> {
                         - was.map(Volume::sizeBytes).orElse(0L)
                         + is.map(Volume::sizeBytes).orElse(0L);
         useOfProjects = addUse(addUse(old.useOfProjects, before, -1), after, 1);
+        boolean sameSlots = before.map(Volume::slots).equals(after.map(Volume::slots));
+        int had = before.map(volume -> volume.snapshots().size()).orElse(0);
+        int has = after.map(volume -> volume.snapshots().size()).orElse(0);
+        snapshotCount = old.snapshotCount + has - had;
+        countsOfGroups =
+                sameSlots
+                        ? addCount(old.countsOfGroups, after, 0, has - had)
+                        : addCount(addCount(old.countsOfGroups, before, -1, -had), after, 1, has);
         slotsOfGroups =
-                before.map(Volume::slots).equals(after.map(Volume::slots))
+                sameSlots
                         ? old.slotsOfGroups
                         : addSlots(addSlots(old.slotsOfGroups, before, -1), after, 1);
         bytesOfGroups = addBytes(addBytes(old.bytesOfGroups, before, -1), after, 1);
@@ -210,6 +227,16 @@ public final class VolumeTable extends IdTable<VolumeId, Volume> {
         return slotsOfGroups.getOrDefault(group, 0);
     }
 
+    /** Of the volumes that have a slot in a group. */
+    public Count countIn(PlacementGroupId group) {
+        return countsOfGroups.getOrDefault(group, Count.NONE);
+    }
+
+    /** Of all volumes, as {@link Count} counts them. */
+    public long snapshotCount() {
+        return snapshotCount;
+    }
+
     Map<PlacementGroupId, Long> bytesByFirstGroup() {
         return bytesOfGroups;
     }
@@ -245,6 +272,22 @@ public final class VolumeTable extends IdTable<VolumeId, Volume> {
         TreePMap<PlacementGroupId, Integer> next = sums;
         for (PlacementGroupId group : volume.map(Volume::slots).orElse(List.of())) {
             next = next.plus(group, next.getOrDefault(group, 0) + sign);
+        }
+        return next;
+    }
+
+    private static TreePMap<PlacementGroupId, Count> addCount(
+            TreePMap<PlacementGroupId, Count> sums,
+            Optional<Volume> volume,
+            int volumes,
+            int snapshots) {
+        if (volume.isEmpty() || (volumes == 0 && snapshots == 0)) {
+            return sums;
+        }
+        TreePMap<PlacementGroupId, Count> next = sums;
+        for (PlacementGroupId group : Set.copyOf(volume.get().slots())) {
+            Count sum = next.getOrDefault(group, Count.NONE);
+            next = next.plus(group, new Count(sum.volumes + volumes, sum.snapshots + snapshots));
         }
         return next;
     }

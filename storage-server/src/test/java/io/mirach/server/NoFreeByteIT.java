@@ -45,8 +45,11 @@ class NoFreeByteIT {
             cluster.awaitHealthy();
             cluster.admin().createVolume(new CreateVolumeRequest("v", 1 << 20, 1 << 20));
             AttachedVolume volume =
-                    cluster.client("gw").attach("v", Attachment.Mode.READ_WRITE).get(60, TimeUnit.SECONDS);
-            volume.write(0, Unpooled.wrappedBuffer(new byte[4096]).setInt(0, 7)).get(60, TimeUnit.SECONDS);
+                    cluster.client("gw")
+                            .attach("v", Attachment.Mode.READ_WRITE)
+                            .get(60, TimeUnit.SECONDS);
+            volume.write(0, Unpooled.wrappedBuffer(new byte[4096]).setInt(0, 7))
+                    .get(60, TimeUnit.SECONDS);
             await().atMost(SOON).until(() -> ballast.length() == BALLAST_BYTES);
 
             // The elections make the running node write.
@@ -88,7 +91,10 @@ class NoFreeByteIT {
     private void fill() throws IOException {
         byte[] bytes = new byte[1 << 20];
         try (OutputStream other =
-                Files.newOutputStream(disk.resolve("other"), StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
+                Files.newOutputStream(
+                        disk.resolve("other"),
+                        StandardOpenOption.CREATE,
+                        StandardOpenOption.APPEND)) {
             assertThatIOException()
                     .isThrownBy(
                             () -> {

@@ -1,6 +1,5 @@
 package io.mirach.raft.ratis;
 
-import java.nio.file.Path;
 import io.mirach.raft.BackfillListener;
 import io.mirach.raft.CopyControl;
 import io.mirach.raft.LogPosition;
@@ -15,6 +14,7 @@ import io.mirach.raft.ratis.disk.ReplicaFiles;
 import io.mirach.raft.ratis.peer.PeerTransportFactory;
 import io.mirach.raft.ratis.peer.VoteGuard;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;

@@ -8,6 +8,7 @@ import io.mirach.model.Pool;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.DiskSight;
+import io.mirach.server.placement.SnapshotBudget;
 import io.mirach.server.store.space.Room;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -51,6 +52,11 @@ public final class HeardDisks {
         liveBytes.clear();
         begun.clear();
         givenUp.clear();
+    }
+
+    /** By the memory that the nodes last reported. */
+    public synchronized SnapshotBudget snapshotBudget(ClusterImage image) {
+        return new SnapshotBudget(image, maxReplicas);
     }
 
     synchronized void heard(NodeHeartbeat heartbeat) {

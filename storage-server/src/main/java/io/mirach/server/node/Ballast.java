@@ -1,7 +1,7 @@
 package io.mirach.server.node;
 
-import io.mirach.server.store.space.FreeSpace;
 import io.mirach.server.store.direct.FileSpace;
+import io.mirach.server.store.space.FreeSpace;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -79,8 +79,11 @@ final class Ballast {
     /** The size that it may grow to now; no more than {@link #bytes} if it is to stay as it is. */
     long nextBytes(DiskUsage.Space space, int replicas) {
         // A disk that stays at its reserve needs a ballast most, so it may take a quarter of that.
-long leftBytes = Math.max(2 * openingBytes(space.capacityBytes()), FreeSpace.leastReserveBytes(space.capacityBytes()) / 4 * 3);
-long spare = space.availableBytes() - leftBytes;
+        long leftBytes =
+                Math.max(
+                        2 * openingBytes(space.capacityBytes()),
+                        FreeSpace.leastReserveBytes(space.capacityBytes()) / 4 * 3);
+        long spare = space.availableBytes() - leftBytes;
         return Math.min(
                 wantedBytes(space, replicas),
                 bytes() + Math.min(MAX_GROWTH_BYTES, spare - spare % STEP_BYTES));

@@ -125,7 +125,9 @@ final class DirKeeper implements AutoCloseable {
                         .filter(
                                 disk ->
                                         !lives.containsKey(id)
-                                                && (disk.sight().availableBytes() >= RETRY_FREE_BYTES || reopensOnBallast(disk)));
+                                                && (disk.sight().availableBytes()
+                                                                >= RETRY_FREE_BYTES
+                                                        || reopensOnBallast(disk)));
         ready.ifPresent(disk -> disks.renew(disk.path()).look());
         return ready.isPresent();
     }
@@ -183,7 +185,8 @@ final class DirKeeper implements AutoCloseable {
         if (fault.isPresent()) {
             faults.put(id, fault.get());
             boolean last =
-                    lives.values().stream().allMatch(other -> other == life || other.hasEnded()) && !reopensOnBallast(life.disk());
+                    lives.values().stream().allMatch(other -> other == life || other.hasEnded())
+                            && !reopensOnBallast(life.disk());
             life.end();
             if (started && !closed && (last || fault.get().isOfNewerRelease())) {
                 closed = true;

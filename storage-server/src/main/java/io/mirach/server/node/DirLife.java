@@ -96,7 +96,7 @@ final class DirLife {
             disk.hangs();
         } else if (measuring.compareAndSet(false, true)) {
             HostedDir dir = hosted.orElseThrow();
- thread.execute(() -> measure(dir));
+            thread.execute(() -> measure(dir));
         }
     }
 

@@ -46,7 +46,8 @@ final class Disk {
             String device,
             String fileSystem,
             long capacityBytes,
-            long availableBytes, long ballastBytes) {
+            long availableBytes,
+            long ballastBytes) {
         static final Sight NOTHING = new Sight(Optional.empty(), "", "", 0, 0, 0);
     }
 
@@ -154,7 +155,8 @@ final class Disk {
                             store.name(),
                             fileSystem,
                             store.getTotalSpace(),
-                            store.getUsableSpace(), new Ballast(path).bytes());
+                            store.getUsableSpace(),
+                            new Ballast(path).bytes());
         } catch (IOException e) {
             LOG.debug("nothing is seen at {}", path, e);
             sight = Sight.NOTHING;

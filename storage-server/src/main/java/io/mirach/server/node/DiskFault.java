@@ -19,7 +19,8 @@ record DiskFault(String what, Throwable cause) {
 
     /** Whether space, descriptors, memory or a port were lacking: that says nothing of the disk. */
     boolean isShortage() {
-        return isOfAddress() || isOfSpace()
+        return isOfAddress()
+                || isOfSpace()
                 || causes().anyMatch(
                                 each ->
                                         each instanceof OutOfMemoryError

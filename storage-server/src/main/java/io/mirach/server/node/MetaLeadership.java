@@ -125,7 +125,9 @@ final class MetaLeadership implements Outlook {
     }
 
     private VolumeAgenda newAgenda() {
-        return new VolumeAgenda(migration -> terms.leftMs(migration) == 0);
+        return new VolumeAgenda(
+                migration -> terms.leftMs(migration) == 0,
+                image -> observations.disks().snapshotBudget(image));
     }
 
     private List<Step> planGroups(

@@ -1,9 +1,5 @@
 package io.mirach.server.node;
 
-import io.mirach.server.store.OfflineReclaim;
-import io.mirach.raft.ratis.RatisHost;
-import java.nio.file.FileStore;
-import java.io.File;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.mirach.model.ClusterLevel;
@@ -11,11 +7,15 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
 import io.mirach.raft.DurableFiles;
+import io.mirach.raft.ratis.RatisHost;
+import io.mirach.server.store.OfflineReclaim;
+import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;

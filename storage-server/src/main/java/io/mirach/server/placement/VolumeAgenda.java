@@ -16,6 +16,7 @@ import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
@@ -33,10 +34,12 @@ public final class VolumeAgenda {
     // After so long, a volume whose groups do not answer makes way for others.
     private static final long BEGUN_MS = 5_000;
     private static final long AGAIN_MS = 1_000;
+    private static final long OVER_BUDGET_MS = 10_000;
 
     private record Due(long atMs, VolumeId volume) {}
 
     private final Predicate<Migration> isOver;
+    private final Function<ClusterImage, SnapshotBudget> budgets;
     private final Set<VolumeId> busy = new HashSet<>();
     private final NavigableSet<Due> queue =
             new TreeSet<>(Comparator.comparingLong(Due::atMs).thenComparing(Due::volume));
@@ -45,6 +48,8 @@ public final class VolumeAgenda {
     private final Map<String, Set<VolumeId>> overQuota = new HashMap<>();
     private final Set<VolumeId> held = new HashSet<>();
     private Optional<ClusterImage> last = Optional.empty();
+    // Of the last image, once a snapshot is due.
+    private Optional<SnapshotBudget> budget = Optional.empty();
     private long lastMs;
     private boolean expires = true;
     private RecoveryHold hold = RecoveryHold.NONE;
@@ -53,7 +58,14 @@ public final class VolumeAgenda {
      * @param isOver whether the window of a migration is
      */
     public VolumeAgenda(Predicate<Migration> isOver) {
+        this(isOver, image -> new SnapshotBudget(image, Map.of()));
+    }
+
+    /** The same with schedules that wait while a node has no memory for their snapshots. */
+    public VolumeAgenda(
+            Predicate<Migration> isOver, Function<ClusterImage, SnapshotBudget> budgets) {
         this.isOver = isOver;
+        this.budgets = budgets;
     }
 
     /** Whether the plans that follow may delete things for their age. */
@@ -89,6 +101,7 @@ public final class VolumeAgenda {
             begunAtMs.clear();
         }
         last = Optional.of(image);
+        budget = Optional.empty();
         lastMs = nowMs;
         List<Step> steps = new ArrayList<>();
         changed.forEach(id -> enqueue(id, nowMs));
@@ -157,6 +170,10 @@ public final class VolumeAgenda {
         if (hold.covers(volume)) {
             held.add(volume.id());
         }
+        if (steps.removeIf(
+                step -> step instanceof VolumeStep.TakeScheduled && !hasBudget(image, volume))) {
+            enqueue(volume.id(), nowMs + OVER_BUDGET_MS);
+        }
         if (steps.isEmpty()) {
             Upkeep.nextMs(volume, nowMs).ifPresent(atMs -> enqueue(volume.id(), atMs));
         } else {
@@ -170,6 +187,11 @@ public final class VolumeAgenda {
                     .add(volume.id());
         }
         return steps;
+    }
+
+    private boolean hasBudget(ClusterImage image, Volume volume) {
+        budget = budget.or(() -> Optional.of(budgets.apply(image)));
+        return budget.orElseThrow().allows(volume);
     }
 
     /** A volume that waits already does not lose its place. */

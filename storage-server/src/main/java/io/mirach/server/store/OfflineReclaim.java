@@ -128,7 +128,8 @@ public final class OfflineReclaim {
     private void deleteUnused() throws RocksDBException, IOException {
         Map<Long, Long> liveBytes = new HashMap<>();
         LoggedStripe.RunVisitor count =
-                (segment, blocks) -> liveBytes.merge(segment, (long) blocks * Block.BYTES, Long::sum);
+                (segment, blocks) ->
+                        liveBytes.merge(segment, (long) blocks * Block.BYTES, Long::sum);
         scan(ChunkKeys.LOGGED_STRIPE, record -> LoggedStripe.forEachRun(record, count));
         List<Garbage> used = new ArrayList<>();
         try (DirectoryStream<Path> files = Files.newDirectoryStream(folder)) {
@@ -158,7 +159,8 @@ public final class OfflineReclaim {
         emptiest.forEach(each -> livePages.put(each.segment(), new BitSet()));
         scan(
                 ChunkKeys.LOGGED_STRIPE,
-                record -> LoggedStripe.decode(0, record).forEach((block, at) -> mark(at, livePages)));
+                record ->
+                        LoggedStripe.decode(0, record).forEach((block, at) -> mark(at, livePages)));
         for (Map.Entry<Long, BitSet> each : livePages.entrySet()) {
             if (!isEnough.getAsBoolean()) {
                 keepOnly(folder.resolve(each.getKey().toString()), each.getValue());
@@ -195,7 +197,8 @@ public final class OfflineReclaim {
     private long scan(byte type, Consumer<byte[]> visitor) throws RocksDBException {
         long records = 0;
         try (Slice end = RecordScan.end();
-                ReadOptions options = new ReadOptions().setFillCache(false).setIterateUpperBound(end);
+                ReadOptions options =
+                        new ReadOptions().setFillCache(false).setIterateUpperBound(end);
                 RocksIterator iterator = db.newIterator(family, options)) {
             iterator.seek(ChunkKeys.first(type));
             for (; RecordScan.isAt(iterator, type); iterator.next()) {

@@ -35,7 +35,12 @@ final class ArrivingFrames extends ChannelInboundHandlerAdapter {
      * @param isCharged by opcode
      * @param stallTimeout a frame of which nothing arrives for so long gives its memory back
      */
-    ArrivingFrames(FrameDecoder frames, Shares memory, Shares.Party party, IntPredicate isCharged, Duration stallTimeout) {
+    ArrivingFrames(
+            FrameDecoder frames,
+            Shares memory,
+            Shares.Party party,
+            IntPredicate isCharged,
+            Duration stallTimeout) {
         this.frames = frames;
         this.memory = memory;
         this.party = party;
@@ -46,7 +51,10 @@ final class ArrivingFrames extends ChannelInboundHandlerAdapter {
     @Override
     public void channelReadComplete(ChannelHandlerContext ctx) {
         reads++;
-        int bytes = isCharged.test(frames.arrivingOpcode()) ? Math.max(0, frames.arrivingBytes() - FREE_BYTES) : 0;
+        int bytes =
+                isCharged.test(frames.arrivingOpcode())
+                        ? Math.max(0, frames.arrivingBytes() - FREE_BYTES)
+                        : 0;
         if (bytes == chargedBytes || !ctx.channel().isActive()) {
             return;
         }
@@ -67,7 +75,11 @@ final class ArrivingFrames extends ChannelInboundHandlerAdapter {
         if (!watching && held.isPresent()) {
             watching = true;
             long readsBefore = reads;
-            ctx.executor().schedule(() -> skipIfStalled(ctx, readsBefore), stallTimeout.toMillis(), TimeUnit.MILLISECONDS);
+            ctx.executor()
+                    .schedule(
+                            () -> skipIfStalled(ctx, readsBefore),
+                            stallTimeout.toMillis(),
+                            TimeUnit.MILLISECONDS);
         }
     }
 

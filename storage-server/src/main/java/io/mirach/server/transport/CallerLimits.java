@@ -34,7 +34,7 @@ final class CallerLimits {
     private static final int MAX_NODE_MESSAGE_BYTES = 8 << 20;
     // So clients never take all of the 16,384 places of those who wait for the cluster map.
     private static final int MIN_CHARGE_BYTES = 1 << 10;
-private static final int MIN_ARRIVING_BYTES = 8 << 20;
+    private static final int MIN_ARRIVING_BYTES = 8 << 20;
 
     final Shares connections;
     final Shares arrivingBytes;

@@ -1,6 +1,5 @@
 package io.mirach.server.transport;
 
-import io.mirach.raft.RaftMemory;
 import io.mirach.client.transport.ClusterSocket;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.client.transport.NodeAddress;
@@ -8,6 +7,7 @@ import io.mirach.protocol.Frame;
 import io.mirach.protocol.FrameDecoder;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.Hello;
+import io.mirach.raft.RaftMemory;
 import io.mirach.tls.Authenticator;
 import io.mirach.tls.Strangers;
 import io.netty.bootstrap.ServerBootstrap;
@@ -80,7 +80,12 @@ public final class NativeServer implements AutoCloseable {
                 new DefaultChannelGroup("native", GlobalEventExecutor.INSTANCE, true);
         RequestRoutes routes =
                 new RequestRoutes(handlers, hello, authenticator, new CallerLimits(config));
-        RequestMemory memory = new RequestMemory(() -> Math.min(config.maxBytesInAll(), RaftMemory.OF_PROCESS.requestBytes()));
+        RequestMemory memory =
+                new RequestMemory(
+                        () ->
+                                Math.min(
+                                        config.maxBytesInAll(),
+                                        RaftMemory.OF_PROCESS.requestBytes()));
         ServerBootstrap bootstrap =
                 new ServerBootstrap()
                         .group(loops.group())

@@ -1,10 +1,10 @@
 package io.mirach.server.transport;
 
-import java.util.function.LongSupplier;
 import io.mirach.protocol.Shares;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 
 /**
  * What the requests of all of a node's connections hold in memory, and what their replies do until
@@ -84,7 +84,7 @@ final class RequestMemory {
          * @param ofRequest what it takes itself: one alone is always admitted
          */
         boolean admits(long ofRequest) {
-long maxBytes = limit.getAsLong();
+            long maxBytes = limit.getAsLong();
             long all = bytes.get();
             long most = leavesReserve ? maxBytes - all : maxBytes / 2;
             return (all <= maxBytes && share.bytes.get() <= most) || all <= ofRequest;

@@ -1,7 +1,5 @@
 package io.mirach.server.transport;
 
-import io.mirach.protocol.SkippedFrame;
-import java.util.function.IntPredicate;
 import io.mirach.client.transport.WriteBatch;
 import io.mirach.model.trust.Caller;
 import io.mirach.protocol.BrokenFrame;
@@ -14,6 +12,7 @@ import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.Shares;
+import io.mirach.protocol.SkippedFrame;
 import io.mirach.protocol.cluster.Hello;
 import io.mirach.tls.Token;
 import io.mirach.tls.Visitor;
@@ -32,6 +31,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -152,9 +152,9 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
             return;
         }
         if (RequestCost.isData(frame.opcode()) && !memory.admits(charge)) {
-frame.body().release();
-refuseForMemory(frame, charge);
-return;
+            frame.body().release();
+            refuseForMemory(frame, charge);
+            return;
         }
         Optional<RequestHandler> handler = routes.handlerOf(frame.opcode());
         if (handler.isEmpty()) {
@@ -186,9 +186,12 @@ return;
                     routes.limits()
                             .handle(
                                     routes.opcode(frame.opcode()),
-                                    handler, caller, party, pinned == wanted ? frame.body() : copied(frame.body()));
+                                    handler,
+                                    caller,
+                                    party,
+                                    pinned == wanted ? frame.body() : copied(frame.body()));
         } catch (RuntimeException e) {
-memory.unpin(pinned);
+            memory.unpin(pinned);
             refuse(frame, charge, e);
             return;
         }
@@ -198,7 +201,7 @@ memory.unpin(pinned);
         }
         answer.whenComplete(
                 (body, failure) -> {
-memory.unpin(pinned);
+                    memory.unpin(pinned);
                     if (failure != null) {
                         refuse(frame, charge, failure);
                     } else if (body == null) {
@@ -220,7 +223,10 @@ memory.unpin(pinned);
     }
 
     private void refuseForMemory(Frame frame, long charge) {
-        refuse(frame, charge, new MirachException(ErrorCode.BACK_PRESSURED, "too many requests are in memory"));
+        refuse(
+                frame,
+                charge,
+                new MirachException(ErrorCode.BACK_PRESSURED, "too many requests are in memory"));
     }
 
     private void hello(Frame frame, long charge) {
@@ -298,10 +304,17 @@ memory.unpin(pinned);
         if (!caller.isUnchecked()) {
             Shares.Held connection = routes.limits().connections.take(party, 1);
             channel.closeFuture().addListener(closed -> connection.close());
-}
-// The messages of nodes keep the cluster together.
-IntPredicate isCharged = caller.isUnchecked() ? RequestCost::isData : opcode -> true;
-channel.pipeline().addLast(new ArrivingFrames(frames, routes.limits().arrivingBytes, party, isCharged, config.stallTimeout()));
+        }
+        // The messages of nodes keep the cluster together.
+        IntPredicate isCharged = caller.isUnchecked() ? RequestCost::isData : opcode -> true;
+        channel.pipeline()
+                .addLast(
+                        new ArrivingFrames(
+                                frames,
+                                routes.limits().arrivingBytes,
+                                party,
+                                isCharged,
+                                config.stallTimeout()));
         Runnable leave = memory.join(party, !caller.isUnchecked() && !party.administers());
         channel.closeFuture().addListener(closed -> leave.run());
     }
@@ -467,7 +480,10 @@ channel.pipeline().addLast(new ArrivingFrames(frames, routes.limits().arrivingBy
         if (event instanceof SkippedFrame skipped) {
             requestsInFlight++;
             regulate();
-            refuseForMemory(new Frame(false, skipped.opcode(), skipped.requestId(), 0, Unpooled.EMPTY_BUFFER), 0);
+            refuseForMemory(
+                    new Frame(
+                            false, skipped.opcode(), skipped.requestId(), 0, Unpooled.EMPTY_BUFFER),
+                    0);
             return;
         }
         if (!(event instanceof BrokenFrame broken)) {

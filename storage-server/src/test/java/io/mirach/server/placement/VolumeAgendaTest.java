@@ -2,11 +2,13 @@ package io.mirach.server.placement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mirach.model.ClusterImage;
 import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.VolumeId;
 import io.mirach.server.Seeds;
 import io.mirach.server.metadata.BusyMap;
 import io.mirach.server.metadata.MetaFixtures;
+import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.VolumeCommand;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,6 +47,25 @@ class VolumeAgendaTest {
             // The others fail.
             steps.stream().filter(step -> random.nextInt(4) > 0).forEach(map::take);
         }
+    }
+
+    @Test
+    void aScheduleWaitsUntilTheNodesHaveMemoryForItsSnapshot() {
+        VolumeId id = new VolumeId(1);
+        var hourly = new SnapshotSchedule(List.of(new SnapshotSchedule.Rule(HOUR, HOUR)));
+        MetaState scheduled =
+                MetaFixtures.after(
+                        MetaFixtures.form(),
+                        MetaFixtures.create("vm"),
+                        new VolumeCommand.VolumeOpened(id),
+                        new VolumeCommand.SetSchedule(id, Optional.of(hourly)));
+        ClusterImage full = ManySnapshots.upTo(100, scheduled).image().orElseThrow();
+        var limited = new VolumeAgenda(migration -> false, ManySnapshots::budget);
+
+        assertThat(limited.plan(full, HOUR, true)).isEmpty();
+        assertThat(limited.plan(scheduled.image().orElseThrow(), HOUR + 10_000, true))
+                .singleElement()
+                .isInstanceOf(VolumeStep.TakeScheduled.class);
     }
 
     @Test

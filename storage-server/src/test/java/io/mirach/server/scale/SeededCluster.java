@@ -133,7 +133,7 @@ final class SeededCluster implements AutoCloseable {
 
     void startNodes() throws IOException {
         for (String node : NODES) {
-            start("node", node, "-Xms1g -Xmx1g");
+            start("node", node, "-Xms1g -Xmx1g -XX:MaxDirectMemorySize=512m");
         }
     }
 

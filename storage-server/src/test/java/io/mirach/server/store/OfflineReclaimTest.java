@@ -76,7 +76,10 @@ class OfflineReclaimTest {
     void nothingGoesIfATableIsDamagedOrMissing() throws IOException {
         Path table;
         try (Stream<Path> files = Files.list(dir)) {
-            table = files.filter(file -> file.toString().endsWith(".sst")).max(Comparator.naturalOrder()).orElseThrow();
+            table =
+                    files.filter(file -> file.toString().endsWith(".sst"))
+                            .max(Comparator.naturalOrder())
+                            .orElseThrow();
         }
         byte[] bytes = Files.readAllBytes(table);
         Arrays.fill(bytes, 0, bytes.length / 2, (byte) 1);
@@ -109,7 +112,9 @@ class OfflineReclaimTest {
         try (StoreMemory memory = new StoreMemory(StoreConfigs.unflushed());
                 ChunkStores stores = ChunkStores.open(dir, memory)) {
             ChunkStore store = stores.chunkStore(GROUP);
-            int[] found = BlockVersions.of(store.read(List.of(LAYER), 1024, 0, BLOCKS, ByteBufAllocator.DEFAULT));
+            int[] found =
+                    BlockVersions.of(
+                            store.read(List.of(LAYER), 1024, 0, BLOCKS, ByteBufAllocator.DEFAULT));
             for (int block = 0; block < BLOCKS; block++) {
                 assertThat(found[block] & 0xff).isEqualTo(block % 16 == 5 ? 2 : 3);
             }

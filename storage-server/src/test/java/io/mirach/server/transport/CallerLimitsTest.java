@@ -3,8 +3,6 @@ package io.mirach.server.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.util.concurrent.TimeUnit;
-import java.time.Duration;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.model.trust.Caller;
 import io.mirach.model.trust.Role;
@@ -17,8 +15,10 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class CallerLimitsTest {
@@ -90,7 +90,13 @@ class CallerLimitsTest {
         FrameDecoder frames = new FrameDecoder();
         EmbeddedChannel channel =
                 new EmbeddedChannel(
-                        frames, new ArrivingFrames(frames, memory, Shares.Party.at(caller), opcode -> true, Duration.ofSeconds(15)));
+                        frames,
+                        new ArrivingFrames(
+                                frames,
+                                memory,
+                                Shares.Party.at(caller),
+                                opcode -> true,
+                                Duration.ofSeconds(15)));
         channel.writeInbound(
                 Unpooled.buffer()
                         .writeInt(12 + MIB)

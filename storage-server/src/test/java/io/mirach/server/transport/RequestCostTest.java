@@ -2,6 +2,7 @@ package io.mirach.server.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mirach.client.transport.NodeAddress;
 import io.mirach.model.BlockRange;
 import io.mirach.model.LayerId;
 import io.mirach.model.PlacementGroupId;
@@ -9,12 +10,11 @@ import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Frame;
 import io.mirach.protocol.FrameDecoder;
+import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.Opcode;
+import io.mirach.protocol.cluster.Hello;
 import io.mirach.protocol.data.BlockStatusRequest;
 import io.mirach.protocol.data.BlockStatusRequestCodec;
-import io.mirach.client.transport.NodeAddress;
-import io.mirach.protocol.cluster.Hello;
-import io.mirach.protocol.JsonBody;
 import io.mirach.tls.Authenticator;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -46,10 +46,18 @@ class RequestCostTest {
                     return new CompletableFuture<>();
                 };
         Hello hello = new Hello(Frame.PROTOCOL_VERSION, Optional.empty(), "test");
-        RequestRoutes routes = new RequestRoutes(Map.of(Opcode.WRITE, hold, Opcode.ZERO, hold, Opcode.BLOCK_STATUS, hold),
-                        () -> hello, Authenticator.open(), new CallerLimits(config));
+        RequestRoutes routes =
+                new RequestRoutes(
+                        Map.of(Opcode.WRITE, hold, Opcode.ZERO, hold, Opcode.BLOCK_STATUS, hold),
+                        () -> hello,
+                        Authenticator.open(),
+                        new CallerLimits(config));
         FrameDecoder frames = new FrameDecoder();
-        node.pipeline().addLast(frames, new ServerConnection(node, frames, config, routes, new RequestMemory(() -> 4L * MIB)));
+        node.pipeline()
+                .addLast(
+                        frames,
+                        new ServerConnection(
+                                node, frames, config, routes, new RequestMemory(() -> 4L * MIB)));
         send(Opcode.HELLO, JsonBody.encode(hello, node.alloc()));
         assertThat(replies()).containsExactly(ErrorCode.OK.number());
     }
@@ -83,8 +91,16 @@ class RequestCostTest {
 
     @Test
     void blockStatusIsChargedItsLongestReply() {
-        BlockStatusRequest request = new BlockStatusRequest(new PlacementGroupId(1), new VolumeId(1), Optional.empty(),
-                new LayerId(1), new BlockRange(0, 1 << 20), 1 << 16, false, Optional.empty());
+        BlockStatusRequest request =
+                new BlockStatusRequest(
+                        new PlacementGroupId(1),
+                        new VolumeId(1),
+                        Optional.empty(),
+                        new LayerId(1),
+                        new BlockRange(0, 1 << 20),
+                        1 << 16,
+                        false,
+                        Optional.empty());
         send(Opcode.BLOCK_STATUS, BlockStatusRequestCodec.encode(request, node.alloc()));
         send(Opcode.BLOCK_STATUS, BlockStatusRequestCodec.encode(request, node.alloc()));
 
@@ -96,7 +112,10 @@ class RequestCostTest {
         node.writeInbound(header(Opcode.WRITE, MIB).writeZero(100));
         node.advanceTimeBy(1, TimeUnit.MINUTES);
         node.runScheduledPendingTasks();
-        node.writeInbound(Unpooled.buffer().writeZero(MIB - 100).writeBytes(header(Opcode.WRITE, 4).writeInt(7)));
+        node.writeInbound(
+                Unpooled.buffer()
+                        .writeZero(MIB - 100)
+                        .writeBytes(header(Opcode.WRITE, 4).writeInt(7)));
 
         assertThat(replies()).containsExactly(ErrorCode.BACK_PRESSURED.number());
         assertThat(waiting).map(ByteBuf::readInt).containsExactly(7);
@@ -108,7 +127,12 @@ class RequestCostTest {
     }
 
     private static ByteBuf header(Opcode opcode, int bodyBytes) {
-        return Unpooled.buffer().writeInt(12 + bodyBytes).writeByte(Frame.PROTOCOL_VERSION).writeByte(0).writeShort(opcode.number()).writeLong(1);
+        return Unpooled.buffer()
+                .writeInt(12 + bodyBytes)
+                .writeByte(Frame.PROTOCOL_VERSION)
+                .writeByte(0)
+                .writeShort(opcode.number())
+                .writeLong(1);
     }
 
     private List<Integer> replies() {

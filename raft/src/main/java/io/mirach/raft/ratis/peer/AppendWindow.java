@@ -1,9 +1,9 @@
 package io.mirach.raft.ratis.peer;
 
-import java.util.function.LongSupplier;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.OptionalLong;
+import java.util.function.LongSupplier;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.server.raftlog.RaftLog;
 
@@ -41,7 +41,9 @@ final class AppendWindow {
     /** Whether entries may be sent. */
     boolean hasRoom() {
         return inFlight.isEmpty()
-                || open && inFlight.size() < MAX_REQUESTS && bytesInFlight < Math.min(MAX_BYTES, shareBytes.getAsLong());
+                || open
+                        && inFlight.size() < MAX_REQUESTS
+                        && bytesInFlight < Math.min(MAX_BYTES, shareBytes.getAsLong());
     }
 
     /** A request is being sent. */

@@ -82,7 +82,7 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
             Supplier<CompletableFuture<Boolean>> contradicts) {
         super(server, leader, follower);
         this.link = link;
-this.window = new AppendWindow(link::windowBytes);
+        this.window = new AppendWindow(link::windowBytes);
         this.past = new FollowerPast(follower, link.loop(), contradicts);
         this.reader =
                 new EntryReader(

@@ -24,6 +24,8 @@ import java.util.stream.Collectors;
 
 /** Judges the cluster's health: what is wrong, how bad it is, and the next command to run. */
 final class HealthReport {
+    private static final int SNAPSHOT_WARNING_PERCENT = 80;
+
     private final ClusterImage image;
     private final ClusterReports reports;
     private final HealthReasons reasons = new HealthReasons();
@@ -76,6 +78,10 @@ final class HealthReport {
         reports.space().df().rows().forEach(this::judgeRoom);
         reports.slowDisks().forEach(this::judgeSpeed);
         reports.movedNodes().forEach(this::judgeMove);
+        seen.disks()
+                .snapshotBudget(image)
+                .nodesFrom(SNAPSHOT_WARNING_PERCENT)
+                .forEach(this::judgeSnapshots);
         gateways.forEach(this::judgeGateway);
         gateways.forEach(this::judgeEnded);
         List<HostOrderView> hosts = reports.hosts();
@@ -151,6 +157,15 @@ final class HealthReport {
                         startCommand(node));
             }
         }
+    }
+
+    private void judgeSnapshots(String node, long percent) {
+        reasons.add(
+                Health.WARN,
+                "SNAPSHOT_MEMORY",
+                "node %s uses %d %% of its memory for snapshots; from 100 %% on, new ones are refused"
+                        .formatted(node, percent),
+                "delete snapshots, or give the node more memory: see docs/memory.md");
     }
 
     private void judgeSchedule(Volume volume) {

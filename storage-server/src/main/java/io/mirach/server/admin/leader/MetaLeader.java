@@ -271,6 +271,11 @@ public final class MetaLeader {
 
     /** The same without waiting. */
     public CompletableFuture<MetaReply> order(MetaCommand command) {
+        Optional<MirachException> refusal =
+                SnapshotLimit.refusal(command, meta.state(), observations.disks());
+        if (refusal.isPresent()) {
+            return CompletableFuture.failedFuture(refusal.get());
+        }
         CompletableFuture<MetaReply> ordered = meta.order(caller, action, command, clock.millis());
         underWay.incrementAndGet();
         return ordered.thenApply(

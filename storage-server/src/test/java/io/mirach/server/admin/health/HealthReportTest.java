@@ -25,6 +25,7 @@ import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.MetaTransition;
 import io.mirach.server.metadata.NodeCommand;
+import io.mirach.server.placement.ManySnapshots;
 import io.mirach.server.store.space.Room;
 import java.util.ArrayList;
 import java.util.List;
@@ -138,6 +139,20 @@ class HealthReportTest {
 
     private static List<String> texts(StatusView status) {
         return status.reasons().stream().map(r -> r.code() + ": " + r.detail()).toList();
+    }
+
+    @Test
+    void aNodeWarnsBeforeItsMemoryForSnapshotsIsSpent() {
+        ManySnapshots.hearSmallNode(seen, state);
+        state = ManySnapshots.upTo(70, state);
+        assertThat(status().reasons()).noneMatch(each -> each.code().equals("SNAPSHOT_MEMORY"));
+
+        state = ManySnapshots.upTo(80, state);
+        assertThat(status().reasons())
+                .filteredOn(each -> each.code().equals("SNAPSHOT_MEMORY"))
+                .singleElement()
+                .asString()
+                .contains("node-1 uses 80 %");
     }
 
     @Test

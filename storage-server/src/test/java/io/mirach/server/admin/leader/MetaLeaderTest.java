@@ -21,12 +21,16 @@ import io.mirach.server.cluster.ClusterMap;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.metadata.AccessCommand;
+import io.mirach.server.metadata.AllOf;
 import io.mirach.server.metadata.DirectMetaLog;
 import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.MetaState;
+import io.mirach.server.metadata.SnapshotCommand;
 import io.mirach.server.metadata.VolumeCommand;
+import io.mirach.server.placement.ManySnapshots;
 import io.mirach.server.time.AgreedClocks;
 import java.time.Clock;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -77,6 +81,20 @@ class MetaLeaderTest {
     void end() {
         connections.close();
         loops.close();
+    }
+
+    @Test
+    void aSnapshotBeyondANodesMemoryIsRefused() {
+        ManySnapshots.hearSmallNode(observations, log.state());
+        meta.reached(ManySnapshots.upTo(100, log.state()), 0);
+        var take = new SnapshotCommand.CreateSnapshot(VOLUME, "one", 0);
+
+        assertThatThrownBy(() -> leader.change(take)).hasMessageContaining("no memory");
+        assertThatThrownBy(() -> leader.change(new AllOf(List.of(take, MetaFixtures.create("b")))))
+                .hasMessageContaining("no memory");
+
+        meta.reached(ManySnapshots.upTo(99, log.state()), 0);
+        assertThat(leader.change(take).code()).isEqualTo(ErrorCode.OK);
     }
 
     @Test
