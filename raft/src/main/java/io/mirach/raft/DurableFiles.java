@@ -1,5 +1,6 @@
 package io.mirach.raft;
 
+import java.util.function.Consumer;
 import com.sun.nio.file.ExtendedOpenOption;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -23,7 +24,22 @@ public final class DurableFiles {
     private static final ByteBuffer PROBE =
             ByteBuffer.allocateDirect(2 * PAGE_BYTES).alignedSlice(PAGE_BYTES).limit(PAGE_BYTES);
 
+    // Lets a test cut the power before each sync.
+    static volatile Consumer<Path> beforeSync = file -> {};
+
     private DurableFiles() {}
+
+    /** Makes the content and the length of an open file durable. */
+    public static void syncData(Path file, FileChannel channel) throws IOException {
+        beforeSync.accept(file);
+        channel.force(false);
+    }
+
+    private static void syncAll(Path file, FileChannel channel) throws IOException {
+        beforeSync.accept(file);
+        channel.force(true);
+    }
+
 
     /**
      * Puts {@code content} in the place of {@code file}: after a crash it is the old or the new.
@@ -40,7 +56,7 @@ public final class DurableFiles {
             while (bytes.hasRemaining()) {
                 out.write(bytes);
             }
-            out.force(true);
+            syncAll(draft, out);
         }
         rename(draft, file);
     }
@@ -54,7 +70,7 @@ public final class DurableFiles {
     /** Makes a file's content durable, or a directory's names. */
     public static void sync(Path file) throws IOException {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
-            channel.force(true);
+            syncAll(file, channel);
         }
     }
 
@@ -66,7 +82,7 @@ public final class DurableFiles {
             while (content.hasRemaining()) {
                 at += channel.write(content, at);
             }
-            channel.force(true);
+            syncAll(file, channel);
         }
     }
 
@@ -96,7 +112,7 @@ public final class DurableFiles {
     public static void truncate(Path file, long bytes) throws IOException {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
             channel.truncate(bytes);
-            channel.force(true);
+            syncAll(file, channel);
         }
     }
 }

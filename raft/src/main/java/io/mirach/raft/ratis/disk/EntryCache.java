@@ -27,7 +27,7 @@ public final class EntryCache implements AutoCloseable {
     public interface Replica {
         boolean leads();
 
-        /** Ratis's flush index. For a while after a cut, it speaks of the entries that were cut. */
+        /** The files hold every entry up to this index. */
         long flushed();
 
         long applied();
@@ -44,11 +44,6 @@ public final class EntryCache implements AutoCloseable {
     private final Budget.Account account;
     private final Map<Long, LogEntryProto> entries = new LinkedHashMap<>();
     private long lastIndex = -1;
-    // Only a flush beyond the end of a cut shows that the entries in its place are written.
-    private long cutFrom = Long.MAX_VALUE;
-    private long cutThrough = -1;
-    // A cut goes segment by segment: its end is known once an entry is added.
-    private boolean cutting;
     private boolean idle;
     private boolean closed;
 
@@ -73,7 +68,6 @@ public final class EntryCache implements AutoCloseable {
 
     /** Takes the log's new last entry. */
     public synchronized void add(LogEntryProto entry) {
-        cutting = false;
         lastIndex = entry.getIndex();
         entries.put(lastIndex, entry);
         account.add(bytes(entry));
@@ -94,9 +88,6 @@ public final class EntryCache implements AutoCloseable {
 
     /** These entries leave the log; others may take their indexes. */
     public synchronized void cut(long from, long through) {
-        cutting = true;
-        cutFrom = Math.min(cutFrom, from);
-        cutThrough = Math.max(cutThrough, through);
         for (long index = from; index <= through && !entries.isEmpty(); index++) {
             LogEntryProto entry = entries.remove(index);
             if (entry != null) {
@@ -125,11 +116,7 @@ public final class EntryCache implements AutoCloseable {
         if (replica == null || entries.isEmpty()) {
             return;
         }
-        long flushed = replica.flushed();
-        if (!cutting && flushed > cutThrough) {
-            cutFrom = Long.MAX_VALUE;
-        }
-        long written = Math.min(flushed, cutFrom - 1);
+        long written = replica.flushed();
         long applied = replica.applied();
         boolean leads = replica.leads();
         for (Iterator<LogEntryProto> oldest = entries.values().iterator(); oldest.hasNext(); ) {

@@ -183,7 +183,9 @@ public final class RecycledSegments {
     private static boolean makeReady(Path segment) throws IOException {
         try (FileChannel file =
                 FileChannel.open(segment, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
-            return SectorSums.recycle(file);
+            if (!SectorSums.recycle(file)) { return false; }
+DurableFiles.syncData(segment, file);
+return true;
         }
     }
 

@@ -71,8 +71,8 @@ public final class SectorSums {
     }
 
     /**
-     * Makes a file ready for its next use: its first page is cleared, since it would look like the
-     * next log's. Durable when the call returns.
+     * Makes a file ready for its next use: its first page becomes that of an empty segment. So the
+     * header costs the log no sync. The caller syncs the file.
      *
      * @return false if it was not closed in order, and so cannot be used
      */
@@ -81,11 +81,14 @@ public final class SectorSums {
         if (now == null || now.isOfRecycled()) {
             return false;
         }
-        file.write(ByteBuffer.allocate(PAGE_BYTES), 0);
-        now.fill(0, PAGE_SECTORS, now.sum(new byte[SECTOR_BYTES], 0));
+        ByteBuffer page = ByteBuffer.allocate(PAGE_BYTES).put(0, SegmentFile.HEADER);
+        while (page.hasRemaining()) {
+            file.write(page, page.position());
+        }
+        now.fill(0, 1, now.sum(page.array(), 0));
+        now.fill(1, PAGE_SECTORS, now.sum(new byte[SECTOR_BYTES], 0));
         now.table.putInt(RECYCLED_AT, 1);
         now.writeTable(file);
-        file.force(false);
         return true;
     }
 

@@ -1,5 +1,6 @@
 package io.mirach.raft.ratis.disk;
 
+import java.util.Arrays;
 import io.mirach.raft.DurableFiles;
 import java.io.IOException;
 import java.io.InputStream;
@@ -21,7 +22,7 @@ import java.util.regex.Pattern;
  * from an entry that was whole once.
  */
 final class SegmentFile {
-    private static final byte[] HEADER = "RaftLog1".getBytes(StandardCharsets.US_ASCII);
+    static final byte[] HEADER = "RaftLog1".getBytes(StandardCharsets.US_ASCII);
 
     /** Where the first entry begins. */
     static final int HEADER_BYTES = HEADER.length;
@@ -31,6 +32,7 @@ final class SegmentFile {
     // Ratis closes a segment at 8 MiB; an entry may go over it.
     private static final long MAX_BYTES = 64L << 20;
     private static final int SECTOR_BYTES = SectorSums.SECTOR_BYTES;
+    private static final byte[] ZEROES = new byte[SECTOR_BYTES];
     // Once Ratis has read an entry of over 1 MiB, it reads 2 MiB of zeroes at once and loses its
     // place ("Resetting to invalid mark"). So many are there if it died about to write such an
     // entry.
@@ -212,7 +214,7 @@ final class SegmentFile {
     }
 
     /**
-     * @return false if the file never had a whole header, so that nothing was written to it
+     * @return false if the file never had a whole header, so that nothing in it was synced
      */
     private boolean verifyHeader(byte[] buffer, int limit) throws DamagedException {
         int matching = 0;
@@ -222,7 +224,10 @@ final class SegmentFile {
         if (matching == HEADER.length) {
             return true;
         }
-        if (isOpen() && isBlank(buffer, matching, limit)) {
+        if (isOpen() && isBlank(buffer, matching, limit)) { return false; }
+        // Releases up to level 4 synced a recycled segment's header only with its first entries.
+        if (before != null && before.isSame(buffer, 0)) {
+            torn = true;
             return false;
         }
         throw new DamagedException(path.getFileName() + " does not begin as a log segment does");
@@ -287,13 +292,9 @@ final class SegmentFile {
         return true;
     }
 
-    private static boolean isZero(byte[] buffer, int from, int to) {
-        for (int i = from; i < to; i++) {
-            if (buffer[i] != 0) {
-                return false;
-            }
-        }
-        return true;
+    /** Within one sector. */
+private static boolean isZero(byte[] buffer, int from, int to) {
+return Arrays.equals(buffer, from, to, ZEROES, 0, to - from);
     }
 
     /** The size of the file. */

@@ -221,12 +221,7 @@ final class PeerServer {
                             ProtoUtils.toRaftGroupId(request.getServerRequest().getRaftGroupId()));
             ListenerTimer.end(division);
             NoticedMembers.take(division, request);
-            InstallSnapshotReplyProto reply =
-                    server.installSnapshot(NoticedMembers.leaveOut(request));
-            if (reply.getResult() == InstallSnapshotResult.SNAPSHOT_INSTALLED) {
-                synced.replaced(division);
-            }
-            return reply;
+            return server.installSnapshot(NoticedMembers.leaveOut(request));
         }
 
         private void greet(byte kind, long version, byte[] body) throws IOException {
@@ -302,9 +297,7 @@ final class PeerServer {
                 CompletableFuture<AppendEntriesReplyProto> answer =
                         request.getEntriesCount() == 0
                                 ? append.run()
-                                : synced.append(
-                                                division,
-                                                request,
+                                : synced.append(division,
                                                 () ->
                                                         AppendedMembers.keep(
                                                                 division,

@@ -231,6 +231,32 @@ class EntryCacheTest {
         settle();
     }
 
+    /** The store would link the old file, and a power cut would leave other entries than it applied. */
+    @Test
+    void entriesBehindATruncationAreNotCommittedBeforeTheyAreOnDisk() {
+        append(5);
+        term++;
+        append(5);
+        settle();
+        CompletableFuture<Void> oldEntries = new CompletableFuture<>();
+        disk = oldEntries;
+        append(1);
+        CompletableFuture<Long> lastOld = writes.get(writes.size() - 1);
+        Awaitility.await().until(() -> oldEntries.getNumberOfDependents() > 0);
+        disk = new CompletableFuture<>();
+        term++;
+        expected.subList(5, expected.size()).clear();
+        append(3);
+        log.updateCommitIndex(7, term, false);
+        oldEntries.complete(null);
+        lastOld.join();
+        log.updateCommitIndex(7, term, false);
+
+        assertThat(log.getFlushIndex()).isEqualTo(4);
+        assertThat(log.getLastCommittedIndex()).isEqualTo(4);
+        settle();
+    }
+
     @Test
     void entryThatLeavesTheLogUnderItsReaderIsMissingAndNotDamaged() throws Exception {
         append(120);

@@ -1,5 +1,6 @@
 package io.mirach.raft.ratis.disk;
 
+import java.util.zip.CRC32C;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -124,6 +125,23 @@ class RecycledSegmentsTest {
                     .as("run %d", run)
                     .isBetween((long) synced, (long) ENTRIES);
         }
+    }
+
+    @Test
+    void lostFirstPageIsTornOnlyIfAnOlderReleaseRecycledTheFile() throws Exception {
+        byte[] content = overOld(4000, 3000).get(ENTRIES);
+        Arrays.fill(content, 0, PAGE, (byte) 0);
+        assertThatThrownBy(() -> verifiedAndRepaired(content)).isInstanceOf(DamagedException.class);
+
+        // That release cleared the whole page, so its first two sectors have the same sum.
+        int tableBytes = (content.length - RecycledSegments.SEGMENT_BYTES) / 2;
+        ByteBuffer table = ByteBuffer.wrap(content).slice(content.length - tableBytes, tableBytes);
+        table.putInt(0, table.getInt(Integer.BYTES));
+        int checksumAt = tableBytes - PAGE + 16;
+        CRC32C checksum = new CRC32C();
+        checksum.update(table.slice(0, checksumAt));
+        table.putInt(checksumAt, (int) checksum.getValue());
+        assertThat(verifiedAndRepaired(content)).isZero();
     }
 
     @Test

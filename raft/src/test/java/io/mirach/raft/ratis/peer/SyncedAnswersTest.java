@@ -137,7 +137,6 @@ class SyncedAnswersTest {
         try {
             return answers.append(
                     replica(),
-                    request.build(),
                     () ->
                             CompletableFuture.allOf(
                                             log.append(request.getEntriesList())

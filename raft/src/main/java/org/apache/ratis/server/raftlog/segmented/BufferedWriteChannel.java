@@ -102,7 +102,8 @@ class BufferedWriteChannel implements Closeable {
         boolean isHeader = position == 0 && buffer.position() == 0;
         if (bytes < LARGE_BYTES && !isHeader && position + outstanding > size) {
             AbandonedLogs.requireWritable(file);
-            preallocate.apply(channel, outstanding);
+            // Only what is missing: a file that outgrew a segment could pass for one with sums.
+            preallocate.apply(channel, position + outstanding - size);
             size = channel.size();
         }
     }
@@ -125,12 +126,16 @@ class BufferedWriteChannel implements Closeable {
         }
     }
 
-    /** Writes the header. */
+    /** Writes the header. It and the file's name are durable before any entry is written. */
     void writeToChannel(ByteBuffer header) throws IOException {
         buffer.put(header);
         writeBuffered();
-        // The file's name is durable already: the header can be with the first entries.
-        synced = recycled;
+        if (recycled) {
+            synced = true; // RecycledSegments has synced both.
+        } else {
+            flush();
+            DurableFiles.sync(file.toPath().getParent());
+        }
     }
 
     private int unwrittenBytes() {
@@ -184,25 +189,13 @@ class BufferedWriteChannel implements Closeable {
         writeBuffered();
         if (!synced) {
             begin();
-            channel.force(false);
+            DurableFiles.syncData(file.toPath(), channel);
             uncertain = false;
             synced = true;
         }
     }
 
-    /** The same on another thread; not used here, since it would acknowledge too early. */
-    CompletableFuture<Void> asyncFlush(ExecutorService executor) throws IOException {
-        writeBuffered();
-        return CompletableFuture.runAsync(
-                () -> {
-                    try {
-                        channel.force(false);
-                    } catch (IOException e) {
-                        throw new CompletionException("cannot sync " + file, e);
-                    }
-                },
-                executor);
-    }
+    
 
     /**
      * Cuts off what was filled ahead, and adds what it takes to recycle the file. What is in the
