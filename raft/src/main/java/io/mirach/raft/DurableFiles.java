@@ -1,6 +1,5 @@
 package io.mirach.raft;
 
-import java.util.function.Consumer;
 import com.sun.nio.file.ExtendedOpenOption;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -10,6 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,7 +39,6 @@ public final class DurableFiles {
         beforeSync.accept(file);
         channel.force(true);
     }
-
 
     /**
      * Puts {@code content} in the place of {@code file}: after a crash it is the old or the new.

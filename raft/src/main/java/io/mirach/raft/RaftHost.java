@@ -56,6 +56,12 @@ public interface RaftHost extends AutoCloseable {
     Map<UUID, String> lostGroups();
 
     /**
+     * What {@link #succeed} would get from a lost replica. Empty if its state is unreadable, empty,
+     * outvoted or handed over. Never blocks.
+     */
+    Optional<Salvage> salvage(UUID groupId);
+
+    /**
      * The groups that went on without entries which a replica here knew to be committed, each with
      * the reason for which that replica is or was lost. Its log outlasts {@link #removeGroup}.
      */
@@ -109,7 +115,7 @@ public interface RaftHost extends AutoCloseable {
      * have. The replica of the other group is set aside, durably, before anything of this is done,
      * so it never votes there again; it is found in {@link #lostGroups}, and its log is kept until
      * {@link #removeGroup}. Idempotent; what a crash cut off, the next start finishes. Fails with
-     * {@link ReplicaLostException} if that replica is lost, or not here.
+     * {@link ReplicaLostException} if that replica is not here, or lost without a {@link #salvage}.
      *
      * @param to a group that never was
      * @param self this data dir

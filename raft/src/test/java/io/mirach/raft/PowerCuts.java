@@ -19,8 +19,8 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Follows the syncs of real segment files, and tells what a power cut before each could leave.
- * Each unsynced sector, length and name survives or not, independently of the others.
+ * Follows the syncs of real segment files, and tells what a power cut before each could leave. Each
+ * unsynced sector, length and name survives or not, independently of the others.
  */
 public final class PowerCuts implements AutoCloseable {
     private static final int SECTOR = 512;
@@ -47,9 +47,7 @@ public final class PowerCuts implements AutoCloseable {
         String ofSums(String part) {
             boolean closed = !(syncedName + name).contains("inprogress");
             boolean shrinks = written.length() < synced.length();
-return closed && !shrinks
-                    ? "sums of closed segments"
-                    : of(part);
+            return closed && !shrinks ? "sums of closed segments" : of(part);
         }
 
         String of(String part) {
@@ -78,7 +76,8 @@ return closed && !shrinks
                     changes.add(file.ofSums("length"));
                 }
                 for (int sector : file.sectors()) {
-                    if (!Arrays.equals(file.synced().sector(sector), file.written().sector(sector))) {
+                    if (!Arrays.equals(
+                            file.synced().sector(sector), file.written().sector(sector))) {
                         changes.add(file.change(sector));
                     }
                 }
@@ -96,12 +95,19 @@ return closed && !shrinks
                 if (name.isEmpty()) {
                     continue;
                 }
-                try (RandomAccessFile out = new RandomAccessFile(directory.resolve(name).toFile(), "rw")) {
+                try (RandomAccessFile out =
+                        new RandomAccessFile(directory.resolve(name).toFile(), "rw")) {
                     for (int sector : file.sectors()) {
                         out.seek((long) sector * SECTOR);
-                        out.write((survives.test(file.change(sector)) ? file.written() : file.synced()).sector(sector));
+                        out.write(
+                                (survives.test(file.change(sector))
+                                                ? file.written()
+                                                : file.synced())
+                                        .sector(sector));
                     }
-                    out.setLength((survives.test(file.ofSums("length")) ? file.written() : file.synced()).length());
+                    out.setLength(
+                            (survives.test(file.ofSums("length")) ? file.written() : file.synced())
+                                    .length());
                 }
             }
         }

@@ -44,6 +44,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -185,6 +186,64 @@ class ClusterRecoverIT {
         MirachClient reader = cluster.client("reader");
         require(done(reader.openSnapshot(new SnapshotName("db", snapshot))), MIB, 1);
         require(done(reader.openSnapshot(new SnapshotName("db", "after"))), 2 * MIB, 4);
+    }
+
+    @Test
+    void groupsWhoseLogsAreAllDamagedGoOnFromAStore() throws Exception {
+        cluster = new InProcessCluster(folder, 3, 1, VerifyIT::flushedOnClose);
+        cluster.startAll();
+        cluster.init();
+        cluster.awaitHealthy();
+        AdminClient admin = cluster.admin(0);
+        List<PgView> groups = admin.placementGroups();
+        // From here on, the survivor has all that is acknowledged.
+        cluster.stop(2);
+        awaitLeaders();
+        admin.createVolume(new CreateVolumeRequest("db", MIB, EXTENT_BYTES));
+        write(attach("db", "gw1"), MIB, 1);
+        cluster.stop(1);
+        cluster.stop(0);
+        for (int node = 0; node < cluster.size(); node++) {
+            for (PgView group : groups) {
+                damageHeaders(dataDir(node).resolve("raft/" + group.raftGroupId() + "/current"));
+            }
+        }
+        // The second start finds the replicas quarantined, as after an upgrade.
+        cluster.start(0);
+        cluster.stop(0);
+        cluster.reconfigure(
+                0,
+                config ->
+                        config.with(
+                                new SecurityConfig(
+                                        Optional.of(folder.resolve("state")), Optional.empty())));
+        cluster.start(0);
+
+        assertThat(mirach("cluster recover --dry-run")).contains("is quarantined, but readable");
+        CompletableFuture<String> recovery =
+                CompletableFuture.supplyAsync(
+                        () -> mirach("cluster recover --accept-data-loss --yes"),
+                        task -> new Thread(task).start());
+        cluster.restartForAnotherMap(0);
+        assertThat(done(recovery)).contains("mirach pg recover all");
+        for (int node = 1; node < cluster.size(); node++) {
+            cluster.start(node);
+            cluster.restartForAnotherMap(node);
+        }
+        assertThat(mirach("pg recover pg1 --empty --dry-run")).contains("need not begin empty");
+        assertThat(mirach("pg recover all --accept-data-loss --yes")).contains("recovered 3 of");
+
+        cluster.awaitHealthy();
+        await().atMost(SOON).until(() -> admin.volumes().get(0).state() == Volume.State.AVAILABLE);
+        require(attach("db", "gw2"), MIB, 1);
+    }
+
+    private static void damageHeaders(Path log) throws IOException {
+        try (var segments = Files.newDirectoryStream(log, "log_*")) {
+            for (Path segment : segments) {
+                Files.write(segment, new byte[] {1}, StandardOpenOption.WRITE);
+            }
+        }
     }
 
     private void awaitLeaders() {

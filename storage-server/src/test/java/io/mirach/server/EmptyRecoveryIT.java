@@ -14,6 +14,8 @@ import io.mirach.model.Attachment;
 import io.mirach.model.Volume;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.server.store.ChunkStores;
+import io.mirach.server.store.StoreMemory;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
@@ -66,6 +68,12 @@ class EmptyRecoveryIT {
                             .get(0)
                             .resolve("raft")
                             .resolve(group.raftGroupId().toString()));
+            try (StoreMemory memory = new StoreMemory(cluster.config(i).store());
+                    ChunkStores stores =
+                            ChunkStores.open(
+                                    cluster.config(i).dataDirs().get(0).resolve("store"), memory)) {
+                stores.drop(group.raftGroupId());
+            }
         }
         cluster.startAll();
     }

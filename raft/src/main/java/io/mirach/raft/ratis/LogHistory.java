@@ -12,6 +12,7 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.segmented.EntryOffsets;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,7 +57,7 @@ final class LogHistory {
     /** After a backfill the state is further than the log. */
     LogPosition last() {
         LogPosition state = applied.get();
-        TermIndex last = view.log().getLastEntryTermIndex();
+        TermIndex last = EntryOffsets.last(view.log());
         return last == null || last.getIndex() < state.index()
                 ? state
                 : new LogPosition(last.getTerm(), last.getIndex());

@@ -7,6 +7,7 @@ import io.mirach.raft.RaftGroupMembers;
 import io.mirach.raft.RaftHost;
 import io.mirach.raft.ReplicaLostException;
 import io.mirach.raft.ReplicatedStateMachine;
+import io.mirach.raft.Salvage;
 import io.mirach.raft.StateDamagedException;
 import io.mirach.raft.ratis.disk.Rebirth;
 import io.mirach.raft.ratis.disk.ReplicaFiles;
@@ -72,6 +73,10 @@ final class RatisGroups {
         return replicas.lost();
     }
 
+    Optional<Salvage> salvage(UUID id) {
+        return replicas.salvage(id);
+    }
+
     /** The members to begin with, if the group is being created. */
     Optional<RaftGroupMembers> initialMembers(UUID id) {
         return Optional.ofNullable(initialMembers.get(id));
@@ -82,6 +87,7 @@ final class RatisGroups {
     /** Ratis opens whatever it finds, so what is lost is set aside before. */
     void checkReplicas(Peer self) throws IOException {
         succession(self).finishAll();
+        succession(self).assessLost();
         for (UUID id : replicas.found()) {
             try {
                 openIfSound(id);

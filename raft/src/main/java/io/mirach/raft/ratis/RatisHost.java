@@ -9,6 +9,7 @@ import io.mirach.raft.RaftHost;
 import io.mirach.raft.RaftHostConfig;
 import io.mirach.raft.ReadLease;
 import io.mirach.raft.ReplicatedLog;
+import io.mirach.raft.Salvage;
 import io.mirach.raft.ratis.disk.AbandonedLogs;
 import io.mirach.raft.ratis.disk.ReplicaFiles;
 import io.mirach.raft.ratis.peer.PeerTransportFactory;
@@ -211,6 +212,11 @@ public final class RatisHost implements RaftHost {
     @Override
     public Map<UUID, String> lostGroups() {
         return groups.lost();
+    }
+
+    @Override
+    public Optional<Salvage> salvage(UUID groupId) {
+        return groups.salvage(groupId);
     }
 
     @Override

@@ -61,7 +61,7 @@ final class RatisSettings {
     private static void log(RaftProperties properties, RaftHostConfig config) {
         // An entry of its own, with a fsync, for every commit round; replay does without.
         RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
-        
+
         RaftServerConfigKeys.Log.setForceSyncNum(properties, 128);
         // A follower appends on the thread that received: measured 10 % less CPU per entry.
         RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);

@@ -6,6 +6,7 @@ import io.mirach.raft.RaftGroupMembers;
 import io.mirach.raft.RaftHost;
 import io.mirach.raft.ReplicaLostException;
 import io.mirach.raft.ReplicatedStateMachine;
+import io.mirach.raft.StateDamagedException;
 import io.mirach.raft.ratis.disk.Rebirth;
 import io.mirach.raft.ratis.disk.ReplicaFiles;
 import io.mirach.raft.ratis.disk.RetiredReplica;
@@ -25,10 +26,11 @@ import org.slf4j.LoggerFactory;
  * disk, before Ratis sees it. In this order, each durable before the next:
  *
  * <ol>
- *   <li>the old replica is set aside, if it is sound: it votes no more, so whatever its former
- *       peers agree on, no part of it is done here;
- *   <li>all of its log is applied to its state. What had not been committed as far as it knew may
- *       have been acknowledged by the leader, and if it was not, its outcome was open;
+ *   <li>the old replica is set aside for good: it votes no more, so whatever its former peers agree
+ *       on, no part of it is done here;
+ *   <li>its log is applied to its state, as far as it is readable. What had not been committed as
+ *       far as it knew may have been acknowledged by the leader, and if it was not, its outcome was
+ *       open;
  *   <li>the state is handed over;
  *   <li>the new replica's files are made, with one member, and a log that begins behind the state.
  * </ol>
@@ -74,19 +76,39 @@ final class Succession {
         }
     }
 
-    private void retire(UUID from, UUID to, Instant now) throws IOException {
-        if (replicas.lost().containsKey(from)) {
-            throw new ReplicaLostException(from, replicas.lost().get(from));
-        }
-        if (!replicas.exists(from)) {
-            throw new ReplicaLostException(from, "it is not here");
-        }
-        try (ReplicatedStateMachine<?> machine = stateMachines.open(from)) {
-            if (!replicas.isSound(from, machine, now)) {
-                throw new ReplicaLostException(from, replicas.lost().get(from));
+    /** Finds what a recovery would get from the replicas that an earlier process quarantined. */
+    void assessLost() throws IOException {
+        for (UUID group : replicas.lost().keySet()) {
+            if (replicas.mayBeSalvaged(group)) {
+                try (ReplicatedStateMachine<?> machine = stateMachines.open(group)) {
+                    replicas.assess(group, machine);
+                } catch (StateDamagedException e) {
+                    LOG.info(
+                            "No recovery can use the replica of {} here: {}",
+                            group,
+                            e.getMessage());
+                }
             }
         }
+    }
+
+    private void retire(UUID from, UUID to, Instant now) throws IOException {
+        if (!isSound(from, now) && replicas.salvage(from).isEmpty()) {
+            throw new ReplicaLostException(from, replicas.lost().get(from));
+        }
         replicas.retire(from, to, now);
+    }
+
+    private boolean isSound(UUID group, Instant now) throws IOException {
+        if (replicas.lost().containsKey(group)) {
+            return false;
+        }
+        if (!replicas.exists(group)) {
+            throw new ReplicaLostException(group, "it is not here");
+        }
+        try (ReplicatedStateMachine<?> machine = stateMachines.open(group)) {
+            return replicas.isSound(group, machine, now);
+        }
     }
 
     private void finish(UUID from, RetiredReplica retired) throws IOException {
@@ -112,7 +134,7 @@ final class Succession {
             machine.opened(retired.segments());
             machine.abandonCopy();
             LogPosition found = machine.appliedPosition();
-            retired.entriesBehind(found.index(), entry -> apply(machine, entry));
+            retired.entriesBehind(found, entry -> apply(machine, entry));
             LogPosition applied = machine.checkpoint();
             LOG.warn(
                     "{} goes on as {} with what was applied here up to {}; entries {} to {} were"

@@ -166,10 +166,10 @@ class SuccessionIT {
     }
 
     @Test
-    void lostReplicaIsNoSurvivor() throws Exception {
+    void lostReplicaGoesOnWithWhatIsReadable() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, 3, SuccessionIT::steady)) {
             UUID group = cluster.createGroup();
-            write(cluster, group, "a", 3);
+            List<String> expected = write(cluster, group, "a", 3);
             cluster.converged(group);
             Node node = cluster.followers(group).get(0);
             UUID unknown = UUID.randomUUID();
@@ -182,9 +182,18 @@ class SuccessionIT {
             Files.delete(current.resolve("raft-meta.copy"));
             node.start();
             assertThat(node.host.lostGroups()).containsOnlyKeys(group);
-            assertThatThrownBy(() -> get(node.host.succeed(group, UUID.randomUUID(), node.peer)))
-                    .isInstanceOf(ReplicaLostException.class);
             assertThat(node.host.groups()).isEmpty();
+            assertThat(node.host.salvage(group)).isPresent();
+
+            UUID next = UUID.randomUUID();
+            node.beforeHandOver = SuccessionIT::crash;
+            assertThatThrownBy(() -> get(node.host.succeed(group, next, node.peer)))
+                    .isInstanceOf(Crash.class);
+            node.stop();
+            node.beforeHandOver = () -> {};
+            node.start();
+            requireContents(cluster, next, expected);
+            assertThat(node.host.salvage(group)).isEmpty();
         }
     }
 }

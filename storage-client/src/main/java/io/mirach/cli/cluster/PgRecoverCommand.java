@@ -31,7 +31,8 @@ import picocli.CommandLine.Parameters;
             "If no replica is left at all, --empty has the group begin anew with nothing: its part"
                     + " of every volume that uses it reads as zeroes from then on. Until then such"
                     + " volumes can be neither used nor deleted.",
-            "It says what is left and asks. It is refused while a majority is there. The other"
+            "It says what is left and asks. A replica with a damaged log can be used, up to the"
+                    + " damage. It is refused while the group can elect a leader. The other"
                     + " replicas are made anew by the cluster; old ones that come back serve"
                     + " nothing, and are kept until --discard-old."
         },

@@ -2,7 +2,9 @@ package io.mirach.server.cluster;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.StorageNode;
+import io.mirach.raft.LogPosition;
 import io.mirach.raft.ReplicaStatus;
+import io.mirach.raft.Salvage;
 import io.mirach.server.store.space.Room;
 import java.util.List;
 import java.util.Objects;
@@ -202,6 +204,8 @@ public record NodeHeartbeat(
      *     of its deleted snapshots; told by its leader, else 0
      * @param liveBytes what the group stores; told by its leader once that has counted, and by no
      *     release below level 4
+     * @param lastEntry of a running replica's log; empty from releases below level 5
+     * @param salvage of a lost replica that a recovery can use; empty from those releases too
      */
     public record ReplicaReport(
             UUID dataDir,
@@ -209,7 +213,9 @@ public record NodeHeartbeat(
             Optional<String> lostBecause,
             Damage damage,
             long unmergedBytes,
-            @JsonInclude(JsonInclude.Include.NON_ABSENT) OptionalLong liveBytes) {
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) OptionalLong liveBytes,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<LogPosition> lastEntry,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Salvage> salvage) {
         public ReplicaReport {
             Objects.requireNonNull(dataDir, "dataDir");
             Objects.requireNonNull(status, "status");
@@ -220,7 +226,14 @@ public record NodeHeartbeat(
         /** A replica that is at work. */
         public static ReplicaReport of(UUID dataDir, ReplicaStatus status) {
             return new ReplicaReport(
-                    dataDir, status, Optional.empty(), Damage.NONE, 0, OptionalLong.empty());
+                    dataDir,
+                    status,
+                    Optional.empty(),
+                    Damage.NONE,
+                    0,
+                    OptionalLong.empty(),
+                    Optional.empty(),
+                    Optional.empty());
         }
 
         /** A replica that was set aside. */
@@ -231,20 +244,55 @@ public record NodeHeartbeat(
                     Optional.of(because),
                     Damage.NONE,
                     0,
-                    OptionalLong.empty());
+                    OptionalLong.empty(),
+                    Optional.empty(),
+                    Optional.empty());
         }
 
         public ReplicaReport with(Damage newDamage) {
             return new ReplicaReport(
-                    dataDir, status, lostBecause, newDamage, unmergedBytes, liveBytes);
+                    dataDir,
+                    status,
+                    lostBecause,
+                    newDamage,
+                    unmergedBytes,
+                    liveBytes,
+                    lastEntry,
+                    salvage);
         }
 
         public ReplicaReport withUnmerged(long bytes) {
-            return new ReplicaReport(dataDir, status, lostBecause, damage, bytes, liveBytes);
+            return new ReplicaReport(
+                    dataDir, status, lostBecause, damage, bytes, liveBytes, lastEntry, salvage);
         }
 
         public ReplicaReport withLive(OptionalLong bytes) {
-            return new ReplicaReport(dataDir, status, lostBecause, damage, unmergedBytes, bytes);
+            return new ReplicaReport(
+                    dataDir, status, lostBecause, damage, unmergedBytes, bytes, lastEntry, salvage);
+        }
+
+        public ReplicaReport withLastEntry(LogPosition last) {
+            return new ReplicaReport(
+                    dataDir,
+                    status,
+                    lostBecause,
+                    damage,
+                    unmergedBytes,
+                    liveBytes,
+                    Optional.of(last),
+                    salvage);
+        }
+
+        public ReplicaReport withSalvage(Optional<Salvage> found) {
+            return new ReplicaReport(
+                    dataDir,
+                    status,
+                    lostBecause,
+                    damage,
+                    unmergedBytes,
+                    liveBytes,
+                    lastEntry,
+                    found);
         }
     }
 

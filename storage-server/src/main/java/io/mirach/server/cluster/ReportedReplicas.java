@@ -74,7 +74,9 @@ public final class ReportedReplicas {
                 report.lostBecause(),
                 report.damage(),
                 report.unmergedBytes(),
-                report.liveBytes());
+                report.liveBytes(),
+                report.lastEntry(),
+                report.salvage());
     }
 
     private static ReplicaStatus.Follower steady(ReplicaStatus.Follower follower) {

@@ -129,6 +129,7 @@ public final class HostedGroups {
                                     reports.add(
                                             NodeHeartbeat.ReplicaReport.of(dir.id(), log.status())
                                                     .with(repairs.of(dir.id()).damageOf(group))
+                                                    .withLastEntry(log.lastEntry())
                                                     .withLive(live.of(group))
                                                     .withUnmerged(
                                                             log.leads()
@@ -141,6 +142,7 @@ public final class HostedGroups {
                         (group, because) ->
                                 reports.add(
                                         NodeHeartbeat.ReplicaReport.lost(dir.id(), group, because)
+                                                .withSalvage(dir.host().salvage(group))
                                                 .with(damageOfLost(dir, group, because))));
         return reports;
     }

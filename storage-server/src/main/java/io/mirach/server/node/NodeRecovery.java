@@ -4,7 +4,6 @@ import io.mirach.admin.ClusterRecoveryView;
 import io.mirach.admin.NodeInitRequest;
 import io.mirach.client.transport.Pulse;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.Replica;
 import io.mirach.model.StorageNode;
 import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
@@ -12,9 +11,7 @@ import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
-import io.mirach.raft.LogPosition;
 import io.mirach.raft.Peer;
-import io.mirach.raft.ReplicatedLog;
 import io.mirach.server.admin.ClusterRecovery;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.metadata.MetaGeneration;
@@ -163,18 +160,7 @@ final class NodeRecovery implements ClusterRecovery {
         List<Remains.Copy> copies =
                 hosted.reports().stream()
                         .filter(report -> report.status().groupId().equals(group))
-                        .map(
-                                report ->
-                                        new Remains.Copy(
-                                                new Replica(self, report.dataDir()),
-                                                report.status(),
-                                                hosted.dir(report.dataDir())
-                                                        .host()
-                                                        .log(group)
-                                                        .map(ReplicatedLog::lastEntry)
-                                                        .orElse(LogPosition.NONE),
-                                                report.lostBecause()
-                                                        .or(report.damage()::beyondRepair)))
+                        .map(report -> Remains.Copy.of(self, report))
                         .toList();
         return new Remains(
                 group,

@@ -5,6 +5,8 @@ import io.mirach.model.Replica;
 import io.mirach.model.trust.Trust;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.ReplicaStatus;
+import io.mirach.raft.Salvage;
+import io.mirach.server.cluster.NodeHeartbeat;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -24,12 +26,27 @@ public record Remains(
      */
     public record Copy(
             Replica replica, ReplicaStatus status, LogPosition last, Optional<String> damage) {
+        /** A quarantined replica counts with what can be salvaged of it. */
+        public static Copy of(String node, NodeHeartbeat.ReplicaReport report) {
+            return new Copy(
+                    new Replica(node, report.dataDir()),
+                    report.status(),
+                    report.salvage()
+                            .map(Salvage::last)
+                            .or(report::lastEntry)
+                            .orElse(LogPosition.NONE),
+                    report.lostBecause()
+                            .filter(why -> report.salvage().isEmpty())
+                            .or(report.damage()::beyondRepair));
+        }
+
         boolean votes() {
-            return status.role() != ReplicaStatus.Role.LOST;
+            return status.role() != ReplicaStatus.Role.LOST
+                    && (status.role() != ReplicaStatus.Role.CLOSED || damage.isEmpty());
         }
 
         boolean isUsable() {
-            return votes() && damage.isEmpty() && last.index() >= 0;
+            return damage.isEmpty() && last.index() >= 0;
         }
     }
 }

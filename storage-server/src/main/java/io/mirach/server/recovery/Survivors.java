@@ -59,7 +59,13 @@ public record Survivors(
 
     /** By the members that the newest log names. */
     public boolean haveMajority() {
-        List<Remains.Copy> voting = copies().stream().filter(Remains.Copy::votes).toList();
+        // A candidate that knows of a commit ignores the vote of an empty log.
+        boolean committed = copies().stream().anyMatch(copy -> copy.status().commitIndex() >= 0);
+        List<Remains.Copy> voting =
+                copies().stream()
+                        .filter(Remains.Copy::votes)
+                        .filter(copy -> !committed || copy.last().index() >= 0)
+                        .toList();
         Set<UUID> voters =
                 voting.stream()
                         .max(BY_LOG)
@@ -148,7 +154,8 @@ public record Survivors(
         List<String> lines = new ArrayList<>();
         for (Remains.Copy copy : copies()) {
             String reach =
-                    "has the log up to entry "
+                    (copy.votes() ? "has the log" : "is quarantined, but readable")
+                            + " up to entry "
                             + copy.last().index()
                             + " of term "
                             + copy.last().term();

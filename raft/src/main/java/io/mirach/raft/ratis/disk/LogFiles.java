@@ -107,11 +107,6 @@ final class LogFiles {
         return segments.get(segments.size() - 1);
     }
 
-    /** The files that hold entries, in order. */
-    List<SegmentFile> segments() {
-        return List.copyOf(segments);
-    }
-
     /**
      * Finishes what was cut off, so that Ratis can read it. What an earlier process has written may
      * be in memory only, and counts as held from here on: that is made durable.

@@ -46,11 +46,15 @@ final class LostReplicas {
         Path directory = storageDir.resolve(group.toString());
         // There is none if it has vanished.
         Files.createDirectories(directory);
-        DurableFiles.replace(
-                directory.resolve(REASON_FILE), (reason + "\n").getBytes(StandardCharsets.UTF_8));
+        explain(directory, reason);
         Path lost = storageDir.resolve(LOST + group + "-" + TIME.format(now));
         DurableFiles.rename(directory, lost);
         return lost;
+    }
+
+    static void explain(Path directory, String reason) throws IOException {
+        DurableFiles.replace(
+                directory.resolve(REASON_FILE), (reason + "\n").getBytes(StandardCharsets.UTF_8));
     }
 
     /** The groups that are lost in {@code storageDir}, and why. */

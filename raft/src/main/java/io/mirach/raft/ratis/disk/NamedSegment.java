@@ -8,8 +8,6 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 
 /**
@@ -21,17 +19,9 @@ import java.util.List;
 public record NamedSegment(Path directory, long number) implements LogSegment {
     /** All segments of a log that nobody writes to, oldest first. */
     public static List<LogSegment> of(Path directory) throws IOException {
-        List<LogSegment> segments = new ArrayList<>();
-        try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "log_*")) {
-            for (Path file : files) {
-                SegmentFile segment = SegmentFile.named(file);
-                if (segment != null) {
-                    segments.add(new NamedSegment(directory, segment.start()));
-                }
-            }
-        }
-        segments.sort(Comparator.comparingLong(LogSegment::number));
-        return segments;
+        return ReadableLog.segments(directory).stream()
+                .<LogSegment>map(segment -> new NamedSegment(directory, segment.start()))
+                .toList();
     }
 
     @Override

@@ -183,9 +183,11 @@ public final class RecycledSegments {
     private static boolean makeReady(Path segment) throws IOException {
         try (FileChannel file =
                 FileChannel.open(segment, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
-            if (!SectorSums.recycle(file)) { return false; }
-DurableFiles.syncData(segment, file);
-return true;
+            if (!SectorSums.recycle(file)) {
+                return false;
+            }
+            DurableFiles.syncData(segment, file);
+            return true;
         }
     }
 

@@ -4,6 +4,7 @@ import io.mirach.raft.DurableFiles;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.ReplicaLostException;
 import io.mirach.raft.ReplicatedStateMachine;
+import io.mirach.raft.Salvage;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -30,7 +31,8 @@ import org.slf4j.LoggerFactory;
  * written when it died: it may have acknowledged what it no longer has, so it must not vote. It is
  * set aside whole. Its state machine's data stays as it is.
  *
- * <p>{@link #lost} and {@link #outvoted} are called by any thread, all else by one at a time.
+ * <p>{@link #lost}, {@link #salvage} and {@link #outvoted} are called by any thread, all else by
+ * one at a time.
  */
 public final class ReplicaFiles {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaFiles.class);
@@ -40,6 +42,7 @@ public final class ReplicaFiles {
     private final Path storageDir;
     private final Map<UUID, String> lost;
     private final Map<UUID, String> outvoted;
+    private final Map<UUID, Salvage> salvage = new ConcurrentHashMap<>();
 
     private ReplicaFiles(Path storageDir, Map<UUID, String> lost) throws IOException {
         this.storageDir = storageDir;
@@ -95,8 +98,40 @@ public final class ReplicaFiles {
             return true;
         } catch (DamagedException e) {
             lose(group, e.getMessage(), now);
+            assess(group, machine);
             return false;
         }
+    }
+
+    /** Whether a lost replica's state is still its own, and of its group's history. */
+    public boolean mayBeSalvaged(UUID group) throws IOException {
+        return !outvoted.containsKey(group) && retired(group).isEmpty();
+    }
+
+    /** Finds what a recovery would get from a lost replica. Reads its log behind the state. */
+    public void assess(UUID group, ReplicatedStateMachine<?> machine) throws IOException {
+        LogPosition state = machine.appliedPosition();
+        // The copy to a new replica has no position, and no tables, until it ends.
+        if (!mayBeSalvaged(group) || (machine.isMixed() && state.index() < 0)) {
+            return;
+        }
+        Path current = LostReplicas.current(storageDir, group).orElseThrow().resolve("current");
+
+        try {
+            LogPosition last = ReadableLog.read(current, state, entry -> {});
+            if (last.index() >= 0) {
+                long applied = AppliedMark.read(storageDir, group).orElse(-1);
+                salvage.put(group, new Salvage(last, applied, machine.isMixed()));
+            }
+        } catch (IOException e) {
+            // The other groups of the data dir do not depend on these files.
+            LOG.warn("{} cannot be read, so no recovery can use it", current, e);
+        }
+    }
+
+    /** See {@link io.mirach.raft.RaftHost#salvage}. */
+    public Optional<Salvage> salvage(UUID group) {
+        return Optional.ofNullable(salvage.get(group));
     }
 
     /** Sets a replica aside that cannot be used. */
@@ -226,15 +261,23 @@ public final class ReplicaFiles {
         DurableFiles.rename(draft, storageDir.resolve(group.toString()));
         LostReplicas.replaced(storageDir, group);
         lost.remove(group);
+        salvage.remove(group);
     }
 
     /**
-     * Sets a sound replica aside for good, whose group goes on as another one: from here on it
-     * neither votes nor is served. Ratis no longer uses it.
+     * Sets a sound or lost replica aside for good, whose group goes on as another one: from here on
+     * it neither votes nor is served. Ratis no longer uses it.
      */
     public void retire(UUID group, UUID successor, Instant now) throws IOException {
         String reason = RetiredReplica.reason(successor);
-        Path kept = LostReplicas.setAside(storageDir, group, reason, now);
+        Path kept;
+        if (lost.containsKey(group)) {
+            kept = LostReplicas.current(storageDir, group).orElseThrow();
+            LostReplicas.explain(kept, reason);
+        } else {
+            kept = LostReplicas.setAside(storageDir, group, reason, now);
+        }
+        salvage.remove(group);
         lost.put(group, reason);
         LOG.warn("The replica of {} here is set aside in {}: {}", group, kept, reason);
     }
@@ -264,5 +307,6 @@ public final class ReplicaFiles {
         }
         LostReplicas.replaced(storageDir, group);
         lost.remove(group);
+        salvage.remove(group);
     }
 }

@@ -5,7 +5,6 @@ import io.mirach.raft.LogPosition;
 import io.mirach.raft.LogSegment;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -93,13 +92,10 @@ public final class RetiredReplica {
     }
 
     private long lastTerm(long atLeast) throws IOException {
-        if (!Files.exists(current().resolve(RaftMeta.FILE_NAME))) {
-            return atLeast; // Its creation was cut off: it has no term.
-        }
         try {
             return RaftMeta.read(current()).raised(atLeast).term();
         } catch (DamagedException e) {
-            throw new IOException("what was set aside in " + directory + " is damaged", e);
+            return atLeast; // The successor is another group: no old vote binds it.
         }
     }
 
@@ -120,37 +116,9 @@ public final class RetiredReplica {
         return NamedSegment.of(current());
     }
 
-    /**
-     * Reads all entries behind an index, in order. Blocks; one segment at a time is in memory.
-     *
-     * @throws IOException also if the log has been damaged since it was set aside
-     */
-    public void entriesBehind(long index, EntryReader reader) throws IOException {
-        try {
-            for (SegmentFile segment : LogFiles.verify(current()).segments()) {
-                if (segment.end() > index) {
-                    read(segment, index, reader);
-                }
-            }
-        } catch (DamagedException e) {
-            throw new IOException("what was set aside in " + directory + " is damaged", e);
-        }
-    }
-
-    private static void read(SegmentFile segment, long index, EntryReader reader)
-            throws IOException {
-        byte[] file = Files.readAllBytes(segment.path());
-        int at = SegmentFile.HEADER_BYTES;
-        while (at < segment.goodBytes()) {
-            EntryFrame frame = EntryFrame.at(file, at, file.length);
-            if (!frame.intact()) {
-                throw new IOException(segment.path() + " has changed while it was read");
-            }
-            if (frame.index() > index) {
-                reader.read(frame.entry(file, at));
-            }
-            at = (int) frame.end();
-        }
+    /** Reads the entries that continue a state, as far as they are readable. Blocks. */
+    public void entriesBehind(LogPosition state, EntryReader reader) throws IOException {
+        ReadableLog.read(current(), state, reader);
     }
 
     private Path current() {

@@ -1,6 +1,5 @@
 package io.mirach.raft.ratis.disk;
 
-import java.util.Arrays;
 import io.mirach.raft.DurableFiles;
 import java.io.IOException;
 import java.io.InputStream;
@@ -8,8 +7,12 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 
 /**
  * One file of a Raft log, read whole and judged entry by entry.
@@ -132,14 +135,8 @@ final class SegmentFile {
      *     an open segment
      */
     void verify(byte[] buffer, long termBefore) throws IOException, DamagedException {
-        int limit = read(buffer);
+        int limit = findLog(buffer, read(buffer));
         lastTerm = termBefore;
-        hasSums = limit == SectorSums.FILE_BYTES;
-        if (isOpen() && hasSums) {
-            before = SectorSums.before(buffer);
-            limit = RecycledSegments.SEGMENT_BYTES;
-        }
-        logBytes = limit;
         if (!verifyHeader(buffer, limit)) {
             return;
         }
@@ -163,6 +160,47 @@ final class SegmentFile {
             at = (int) frame.end();
             goodBytes = at;
         }
+    }
+
+    /** Takes note of the file's sums, and returns where its entries end at the latest. */
+    private int findLog(byte[] buffer, int fileBytes) {
+        hasSums = fileBytes == SectorSums.FILE_BYTES;
+        logBytes = fileBytes;
+        if (isOpen() && hasSums) {
+            before = SectorSums.before(buffer);
+            logBytes = RecycledSegments.SEGMENT_BYTES;
+        }
+        return (int) logBytes;
+    }
+
+    /** Whether its name says so. */
+    boolean endsBefore(long index) {
+        return !isOpen() && namedEnd < index;
+    }
+
+    /**
+     * The entries that a damaged file still has, in order. It skips a damaged entry only if that
+     * one's header says where it ends. A search for the next one could take guest data for an
+     * entry.
+     */
+    List<LogEntryProto> intactEntries() throws IOException {
+        byte[] bytes = StoredFile.readAroundDamage(path, (int) MAX_BYTES);
+        int limit = findLog(bytes, bytes.length);
+        List<LogEntryProto> entries = new ArrayList<>();
+        int at = HEADER_BYTES;
+        for (long index = start; !endsBefore(index); index++) {
+            EntryFrame frame = EntryFrame.at(bytes, at, limit);
+            if (frame.index() != index
+                    || frame.end() > limit
+                    || isBlank(bytes, at, endOfSector(at))) {
+                break;
+            }
+            if (frame.intact()) {
+                entries.add(frame.entry(bytes, at));
+            }
+            at = (int) frame.end();
+        }
+        return entries;
     }
 
     /** Writes the entries behind an index over themselves; durable when the call returns. */
@@ -224,7 +262,9 @@ final class SegmentFile {
         if (matching == HEADER.length) {
             return true;
         }
-        if (isOpen() && isBlank(buffer, matching, limit)) { return false; }
+        if (isOpen() && isBlank(buffer, matching, limit)) {
+            return false;
+        }
         // Releases up to level 4 synced a recycled segment's header only with its first entries.
         if (before != null && before.isSame(buffer, 0)) {
             torn = true;
@@ -293,8 +333,8 @@ final class SegmentFile {
     }
 
     /** Within one sector. */
-private static boolean isZero(byte[] buffer, int from, int to) {
-return Arrays.equals(buffer, from, to, ZEROES, 0, to - from);
+    private static boolean isZero(byte[] buffer, int from, int to) {
+        return Arrays.equals(buffer, from, to, ZEROES, 0, to - from);
     }
 
     /** The size of the file. */

@@ -2,6 +2,9 @@ package io.mirach.raft.ratis.disk;
 
 import io.mirach.raft.DurableFiles;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
+import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -33,6 +36,30 @@ final class StoredFile {
         } catch (IOException e) {
             if (isDamage(e)) {
                 return Optional.empty();
+            }
+            throw e;
+        }
+    }
+
+    /** The content, with zeroes for the pages that the disk cannot read. */
+    static byte[] readAroundDamage(Path file, int maxBytes) throws IOException {
+        try (FileChannel in = FileChannel.open(file)) {
+            byte[] bytes = new byte[(int) Math.min(in.size(), maxBytes)];
+            for (int at = 0; at < bytes.length; ) {
+                int length = Math.min(DurableFiles.PAGE_BYTES, bytes.length - at);
+                try {
+                    int read = in.read(ByteBuffer.wrap(bytes, at, length), at);
+                    at += read < 0 ? length : read;
+                } catch (ClosedChannelException e) {
+                    throw e;
+                } catch (IOException e) {
+                    at += length;
+                }
+            }
+            return bytes;
+        } catch (FileSystemException e) {
+            if (isDamage(e)) {
+                return new byte[0];
             }
             throw e;
         }

@@ -25,7 +25,6 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
-import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
@@ -297,7 +296,8 @@ final class PeerServer {
                 CompletableFuture<AppendEntriesReplyProto> answer =
                         request.getEntriesCount() == 0
                                 ? append.run()
-                                : synced.append(division,
+                                : synced.append(
+                                                division,
                                                 () ->
                                                         AppendedMembers.keep(
                                                                 division,

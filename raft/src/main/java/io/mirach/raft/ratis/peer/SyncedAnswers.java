@@ -2,18 +2,12 @@ package io.mirach.raft.ratis.peer;
 
 import io.netty.channel.EventLoop;
 import java.io.IOException;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
-import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.protocol.TermIndex;
 
 /**
  * Confirms entries to a leader only once they are synced here, since it counts them as replicated.
@@ -25,7 +19,6 @@ final class SyncedAnswers {
     private static final long LOOK_MILLIS = 1;
 
     private final EventLoop loop;
-    
 
     SyncedAnswers(EventLoop loop) {
         this.loop = loop;
@@ -38,7 +31,6 @@ final class SyncedAnswers {
      */
     CompletableFuture<AppendEntriesReplyProto> append(
             RaftServer.Division replica,
-            
             VoteGuard.Call<CompletableFuture<AppendEntriesReplyProto>> append,
             BooleanSupplier awaited)
             throws IOException {
@@ -54,13 +46,9 @@ final class SyncedAnswers {
                 });
     }
 
-    
-
-    private static boolean isTrue(
-            AppendEntriesReplyProto reply,
-            RaftServer.Division replica) {
+    private static boolean isTrue(AppendEntriesReplyProto reply, RaftServer.Division replica) {
         return reply.getResult() != AppendResult.SUCCESS
-                ||  reply.getMatchIndex() <= replica.getRaftLog().getFlushIndex();
+                || reply.getMatchIndex() <= replica.getRaftLog().getFlushIndex();
     }
 
     private void look(
@@ -75,11 +63,7 @@ final class SyncedAnswers {
             later.complete(reply);
         } else {
             loop.schedule(
-                    () -> look(reply, replica, awaited, later),
-                    LOOK_MILLIS,
-                    TimeUnit.MILLISECONDS);
+                    () -> look(reply, replica, awaited, later), LOOK_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
-
-    
 }

@@ -231,7 +231,9 @@ class EntryCacheTest {
         settle();
     }
 
-    /** The store would link the old file, and a power cut would leave other entries than it applied. */
+    /**
+     * The store would link the old file, and a power cut would leave other entries than it applied.
+     */
     @Test
     void entriesBehindATruncationAreNotCommittedBeforeTheyAreOnDisk() {
         append(5);

@@ -1,11 +1,10 @@
 package io.mirach.raft.ratis.disk;
 
-import io.mirach.raft.DurableFiles;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mirach.raft.DurableFiles;
 import io.mirach.raft.PowerCuts;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,7 +33,9 @@ import org.junit.jupiter.api.io.TempDir;
 class PowerCutTest {
     private static final int MAX_CHANGES = 9;
 
-    /** The log must hold the entries from {@code first} to {@code last}, and only {@code allowed}. */
+    /**
+     * The log must hold the entries from {@code first} to {@code last}, and only {@code allowed}.
+     */
     private record Moment(PowerCuts.Cut cut, long first, long last, List<LogEntryProto> allowed) {}
 
     @TempDir Path storageDir;
@@ -76,7 +77,9 @@ class PowerCutTest {
         RaftServerConfigKeys.Log.setWriteBufferSize(properties, SizeInBytes.valueOf(64 << 10));
         SegmentedRaftLog opened =
                 SegmentedRaftLog.newBuilder()
-                        .setMemberId(RaftGroupMemberId.valueOf(RaftPeerId.valueOf("self"), RaftGroupId.randomId()))
+                        .setMemberId(
+                                RaftGroupMemberId.valueOf(
+                                        RaftPeerId.valueOf("self"), RaftGroupId.randomId()))
                         .setStorage(storage)
                         .setStateMachine(new BaseStateMachine())
                         .setProperties(properties)
@@ -133,7 +136,12 @@ class PowerCutTest {
                     List<LogEntryProto> found = new ArrayList<>();
                     open(restarted, found).close();
                     assertThat(moment.allowed().containsAll(found)).as("no foreign entry").isTrue();
-                    assertThat(found.containsAll(moment.allowed().subList((int) moment.first(), (int) moment.last() + 1)))
+                    assertThat(
+                                    found.containsAll(
+                                            moment.allowed()
+                                                    .subList(
+                                                            (int) moment.first(),
+                                                            (int) moment.last() + 1)))
                             .as("all acknowledged entries")
                             .isTrue();
                 } catch (DamagedException | IOException | AssertionError e) {

@@ -11,11 +11,11 @@ import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Proofs;
 import io.mirach.model.Replica;
-import io.mirach.model.StorageNode;
 import io.mirach.model.Volume;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.raft.ReplicaStatus;
+import io.mirach.raft.Salvage;
 import io.mirach.server.admin.health.LostWrites;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.cluster.NodeHeartbeat;
@@ -31,7 +31,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,7 +40,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class RecoveryAdmin {
     private static final Logger LOG = LoggerFactory.getLogger(RecoveryAdmin.class);
-    private static final long UNKNOWN = -1;
 
     private final MetaLeader leader;
     private final NodeObservations seen;
@@ -54,58 +52,6 @@ public final class RecoveryAdmin {
         this.seen = seen;
         this.clock = clock;
         this.ids = ids;
-    }
-
-    /** A replica of the group, and the last that was heard of it. */
-    private record Left(
-            Replica replica,
-            Optional<NodeHeartbeat.ReplicaReport> report,
-            boolean up,
-            boolean mixed,
-            boolean unproven) {
-        static final Comparator<Left> BEST_LAST =
-                Comparator.comparing((Left left) -> !left.mixed)
-                        .thenComparingLong(Left::applied)
-                        .thenComparing(left -> !left.unproven);
-
-        boolean isUsable() {
-            return up
-                    && report.filter(r -> r.status().role() != ReplicaStatus.Role.LOST)
-                            .filter(r -> r.damage().beyondRepair().isEmpty())
-                            // After a restart without a leader, all that it has may be in its log.
-                            .filter(
-                                    r ->
-                                            applied() >= 0
-                                                    || (!mixed && r.status().logStartIndex() == 0))
-                            .isPresent();
-        }
-
-        /** Whether its vote counts. */
-        boolean votes() {
-            return up
-                    && report.filter(r -> r.status().role() != ReplicaStatus.Role.LOST).isPresent();
-        }
-
-        long applied() {
-            return report.map(r -> r.status().applied().index()).orElse(UNKNOWN);
-        }
-
-        long newest() {
-            return report.map(NodeHeartbeat.ReplicaReport::status)
-                    .map(
-                            status ->
-                                    Stream.concat(
-                                                    Stream.of(
-                                                            status.applied().index(),
-                                                            status.commitIndex()),
-                                                    status.followers().stream()
-                                                            .map(
-                                                                    ReplicaStatus.Follower
-                                                                            ::matchIndex))
-                                            .max(Comparator.naturalOrder())
-                                            .orElse(UNKNOWN))
-                    .orElse(UNKNOWN);
-        }
     }
 
     /**
@@ -203,11 +149,11 @@ public final class RecoveryAdmin {
             FreshStart.claims(leader.requireGroup(pg), place).forEach(leader::change);
             return recover(pg, before, place, FreshStart.APPLIED_NOTHING);
         }
-        Left survivor =
+        RemainingReplica survivor =
                 left(leader.readyImage(), leader.requireGroup(pg)).stream()
                         .filter(l -> l.replica().node().equals(before.survivor().orElseThrow()))
-                        .filter(Left::isUsable)
-                        .max(Left.BEST_LAST)
+                        .filter(RemainingReplica::isUsable)
+                        .max(RemainingReplica.BEST_LAST)
                         .orElseThrow();
         return recover(
                 pg,
@@ -279,42 +225,50 @@ public final class RecoveryAdmin {
                 group.id());
     }
 
-    private List<Left> left(ClusterImage image, PlacementGroup group) {
-        UUID raftGroup = group.holdingRaftGroup();
+    private List<RemainingReplica> left(ClusterImage image, PlacementGroup group) {
         return group.replicaSet().holders().stream()
-                .map(
-                        replica -> {
-                            // A node that came back with other data dirs is not the one it was.
-                            boolean up =
-                                    image.nodeOfDataDir(replica.dataDir()).isPresent()
-                                            && seen.isUp(replica.node());
-                            Optional<NodeHeartbeat.ReplicaReport> report =
-                                    seen.of(replica.node()).stream()
-                                            .flatMap(beat -> beat.replicas().stream())
-                                            .filter(r -> r.dataDir().equals(replica.dataDir()))
-                                            .filter(r -> r.status().groupId().equals(raftGroup))
-                                            .findFirst();
-                            boolean mixed =
-                                    seen.backfill(replica, raftGroup)
-                                            .flatMap(NodeHeartbeat.Backfill::mixed)
-                                            .orElse(false);
-                            boolean unproven = Proofs.of(group).unproven(replica.dataDir());
-                            return new Left(replica, report, up, mixed, unproven);
-                        })
+                .map(replica -> left(image, group, replica))
                 .toList();
     }
 
+    private RemainingReplica left(ClusterImage image, PlacementGroup group, Replica replica) {
+        UUID raftGroup = group.holdingRaftGroup();
+        // A node that came back with other data dirs is not the one it was.
+        boolean up =
+                image.nodeOfDataDir(replica.dataDir()).isPresent() && seen.isUp(replica.node());
+        Optional<NodeHeartbeat.ReplicaReport> report =
+                seen.of(replica.node()).stream()
+                        .flatMap(beat -> beat.replicas().stream())
+                        .filter(r -> r.dataDir().equals(replica.dataDir()))
+                        .filter(r -> r.status().groupId().equals(raftGroup))
+                        .findFirst();
+        boolean mixed =
+                report.flatMap(NodeHeartbeat.ReplicaReport::salvage)
+                        .map(Salvage::mixed)
+                        .or(
+                                () ->
+                                        seen.backfill(replica, raftGroup)
+                                                .flatMap(NodeHeartbeat.Backfill::mixed))
+                        .orElse(false);
+        boolean unproven = Proofs.of(group).unproven(replica.dataDir());
+        return new RemainingReplica(replica, report, up, mixed, unproven);
+    }
+
     RecoveryView view(ClusterImage image, PlacementGroup group, Optional<String> from) {
-        List<Left> left = left(image, group);
-        Optional<Left> survivor =
+        List<RemainingReplica> left = left(image, group);
+        Optional<RemainingReplica> survivor =
                 left.stream()
-                        .filter(Left::isUsable)
+                        .filter(RemainingReplica::isUsable)
                         .filter(
                                 l ->
                                         from.filter(node -> !node.equals(l.replica().node()))
                                                 .isEmpty())
-                        .max(Left.BEST_LAST);
-        long newest = left.stream().mapToLong(Left::newest).max().orElse(UNKNOWN);
+                        .max(RemainingReplica.BEST_LAST);
+        long newest =
+                left.stream()
+                        .mapToLong(RemainingReplica::newest)
+                        .max()
+                        .orElse(RemainingReplica.UNKNOWN);
         return new RecoveryView(
                 group.id().value(),
                 group.state() == PlacementGroup.State.RECOVERING,
@@ -334,7 +288,7 @@ public final class RecoveryAdmin {
                 .toList();
     }
 
-    private RecoveryView.ReplicaLeft replica(Left left) {
+    private RecoveryView.ReplicaLeft replica(RemainingReplica left) {
         Optional<NodeHeartbeat.ReplicaReport> report = left.report();
         String state;
         if (!left.up()) {
@@ -364,6 +318,9 @@ public final class RecoveryAdmin {
                                                     .name()
                                                     .toLowerCase(Locale.ROOT));
         }
+        if (left.isUsable() && left.salvage().isPresent()) {
+            state += "; its store and the readable part of its log can be used";
+        }
         if (left.unproven() && left.isUsable() && !left.mixed()) {
             state += ", unproven: not all of its blocks were compared";
         }
@@ -378,29 +335,34 @@ public final class RecoveryAdmin {
     private Optional<RecoveryView.Refusal> refusal(
             ClusterImage image,
             PlacementGroup group,
-            List<Left> left,
-            Optional<Left> survivor,
+            List<RemainingReplica> left,
+            Optional<RemainingReplica> survivor,
             Optional<String> from) {
         String name = "pg" + group.id().value();
         boolean creating = group.state() == PlacementGroup.State.CREATING;
-        if (creating && left.stream().allMatch(Left::up)) {
+        if (creating && left.stream().allMatch(RemainingReplica::up)) {
             return refuse(ErrorCode.CONFLICT, name + " is being created", "mirach pg ls");
         }
         if (creating || group.state() == PlacementGroup.State.ACTIVE) {
             Set<UUID> voters = voters(group, left);
-            long present =
-                    voters.stream().filter(voter -> isPresent(image, group, voter, left)).count();
-            // Mixed replicas vote, but none of them can lead.
-            long mixed =
-                    left.stream()
-                            .filter(l -> l.mixed() && voters.contains(l.replica().dataDir()))
-                            .count();
-            if (2 * present > voters.size() && present > mixed) {
+            // Also those that the map does not know as members.
+            List<RemainingReplica> present =
+                    voters.stream()
+                            .flatMap(
+                                    dir ->
+                                            image
+                                                    .nodeOfDataDir(dir)
+                                                    .map(node -> new Replica(node.name(), dir))
+                                                    .stream())
+                            .map(voter -> left(image, group, voter))
+                            .filter(RemainingReplica::votes)
+                            .toList();
+            if (RemainingReplica.canElect(present, voters.size())) {
                 return refuse(
                         ErrorCode.CONFLICT,
                         name
                                 + " has a majority: "
-                                + present
+                                + present.size()
                                 + " of "
                                 + voters.size()
                                 + " replicas that vote are there, so nothing needs to be lost",
@@ -454,7 +416,7 @@ public final class RecoveryAdmin {
     }
 
     /** As the replica with the newest configuration says; else those of the map. */
-    private static Set<UUID> voters(PlacementGroup group, List<Left> left) {
+    private static Set<UUID> voters(PlacementGroup group, List<RemainingReplica> left) {
         return left.stream()
                 .flatMap(l -> l.report().stream())
                 .map(NodeHeartbeat.ReplicaReport::status)
@@ -467,19 +429,5 @@ public final class RecoveryAdmin {
                             group.replicaSet().replicas().forEach(r -> dirs.add(r.dataDir()));
                             return dirs;
                         });
-    }
-
-    /** Also one that the map does not know as a member. */
-    private boolean isPresent(
-            ClusterImage image, PlacementGroup group, UUID voter, List<Left> left) {
-        Optional<Left> known =
-                left.stream().filter(l -> l.replica().dataDir().equals(voter)).findFirst();
-        if (known.isPresent()) {
-            return known.get().votes();
-        }
-        Optional<StorageNode> node = image.nodeOfDataDir(voter);
-        return node.flatMap(n -> seen.replica(new Replica(n.name(), voter), group.raftGroupId()))
-                .filter(status -> status.role() != ReplicaStatus.Role.LOST)
-                .isPresent();
     }
 }

@@ -9,6 +9,7 @@ import io.mirach.model.PlacementGroupId;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.Members;
 import io.mirach.raft.ReplicaStatus;
+import io.mirach.raft.Salvage;
 import io.mirach.server.cluster.NodeHeartbeat;
 import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.metadata.GroupCommand;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -35,6 +37,32 @@ class RecoveryAdminTest {
     private PlacementGroup group = image.placementGroups().get(new PlacementGroupId(1));
 
     private void heard(int node, long applied, boolean mixed) {
+        heard(node, applied, mixed, report -> report);
+    }
+
+    private void logEnds(int node, long applied, boolean mixed, long term, long index) {
+        heard(node, applied, mixed, report -> report.withLastEntry(new LogPosition(term, index)));
+    }
+
+    private void quarantined(int node, Optional<Salvage> salvage) {
+        heard(
+                node,
+                -1,
+                false,
+                report ->
+                        NodeHeartbeat.ReplicaReport.lost(report.dataDir(), GROUP, "damaged")
+                                .withSalvage(salvage));
+    }
+
+    private static Optional<Salvage> readableTo(long index, boolean mixed) {
+        return Optional.of(new Salvage(new LogPosition(1, index), 200, mixed));
+    }
+
+    private void heard(
+            int node,
+            long applied,
+            boolean mixed,
+            UnaryOperator<NodeHeartbeat.ReplicaReport> change) {
         UUID dir = MetaFixtures.dir(node);
         LogPosition at = new LogPosition(1, applied);
         Set<UUID> voters =
@@ -60,7 +88,7 @@ class RecoveryAdminTest {
                 new NodeHeartbeat(
                         image.nodes().get("node-" + node),
                         List.of(),
-                        List.of(NodeHeartbeat.ReplicaReport.of(dir, status)),
+                        List.of(change.apply(NodeHeartbeat.ReplicaReport.of(dir, status))),
                         List.of(copy)));
     }
 
@@ -93,6 +121,39 @@ class RecoveryAdminTest {
                 .containsExactly("node-1");
         heard(1, 101, false);
         assertThat(view().survivor()).contains("node-1");
+    }
+
+    @Test
+    void aQuarantinedReplicaCountsAsFarAsItIsReadable() {
+        quarantined(1, Optional.empty());
+        assertThat(view().refusal().orElseThrow().remedy()).contains("--empty");
+
+        quarantined(1, readableTo(100, false));
+        quarantined(2, readableTo(150, false));
+        quarantined(3, readableTo(190, true));
+        assertThat(view().refusal()).isEmpty();
+        assertThat(view().survivor()).contains("node-2");
+        assertThat(view().missingEntries()).isEqualTo(50);
+
+        logEnds(3, 10, false, 1, 149);
+        assertThat(view().survivor()).contains("node-2");
+        logEnds(3, 10, false, 1, 150);
+        assertThat(view().survivor()).contains("node-3");
+    }
+
+    @Test
+    void aMajorityThatCanElectNoLeaderIsRecovered() {
+        logEnds(1, 100, false, 2, 110);
+        logEnds(2, 100, false, 2, 105);
+        logEnds(3, 100, true, 2, 111);
+        assertThat(view().refusal()).as("only the mixed one could win").isEmpty();
+        assertThat(view().survivor()).contains("node-1");
+
+        logEnds(3, -1, false, 0, -1);
+        assertThat(view().refusal()).as("the vote of an empty log is ignored").isEmpty();
+
+        logEnds(3, 100, true, 1, 500);
+        assertThat(view().refusal().orElseThrow().detail()).contains("has a majority");
     }
 
     @Test

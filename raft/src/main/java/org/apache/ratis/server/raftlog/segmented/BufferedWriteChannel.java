@@ -12,9 +12,6 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.StandardOpenOption;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutorService;
 import org.apache.ratis.util.function.CheckedBiFunction;
 import org.apache.ratis.util.function.CheckedConsumer;
 
@@ -194,8 +191,6 @@ class BufferedWriteChannel implements Closeable {
             synced = true;
         }
     }
-
-    
 
     /**
      * Cuts off what was filled ahead, and adds what it takes to recycle the file. What is in the

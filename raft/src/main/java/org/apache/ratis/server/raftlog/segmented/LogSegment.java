@@ -246,8 +246,8 @@ public final class LogSegment {
                 LogEntryProto entry =
                         StoredEntry.read(file, place.offsetBytes, place.bytes, place.position);
                 nameLastFound = name;
-// A truncation leaves its entries in the file.
-return containsIndex(entry.getIndex()) ? entry : null;
+                // A truncation leaves its entries in the file.
+                return containsIndex(entry.getIndex()) ? entry : null;
             } catch (IOException e) {
                 if (e instanceof FileNotFoundException && name < names.size() - 1) {
                     continue;

@@ -103,7 +103,8 @@ class SegmentedRaftLogWorker {
         this.thread = new Thread(this::run, member + "-SegmentedRaftLogWorker");
     }
 
-    void start(long lastIndex, long unusedEvictIndex, @Nullable File openSegment) throws IOException {
+    void start(long lastIndex, long unusedEvictIndex, @Nullable File openSegment)
+            throws IOException {
         flushed(lastIndex);
         nextIndex = lastIndex + 1;
         if (openSegment != null) {
@@ -156,27 +157,38 @@ class SegmentedRaftLogWorker {
     // ---- Tasks ----
 
     void startLogSegment(long start) {
-        submit(new Change(start, () -> {
-            File file = LogSegmentStartEnd.valueOf(start).getFile(storage);
-            Preconditions.assertTrue(out == null && !file.exists(), "cannot begin %s", file);
-            open(file, false);
-            nextIndex = start;
-        }));
+        submit(
+                new Change(
+                        start,
+                        () -> {
+                            File file = LogSegmentStartEnd.valueOf(start).getFile(storage);
+                            Preconditions.assertTrue(
+                                    out == null && !file.exists(), "cannot begin %s", file);
+                            open(file, false);
+                            nextIndex = start;
+                        }));
     }
 
     void closeLogSegment(LogSegment segment) {
         long start = segment.getStartIndex();
         long end = segment.getEndIndex();
-        submit(new Change(end, () -> {
-            closeFile();
-            // The next segment syncs the directory before it gets an entry.
-            Path file = LogSegmentStartEnd.valueOf(start).getFile(storage).toPath();
-            if (end < start) {
-                Files.delete(file);
-            } else {
-                Files.move(file, LogSegmentStartEnd.valueOf(start, end).getFile(storage).toPath());
-            }
-        }));
+        submit(
+                new Change(
+                        end,
+                        () -> {
+                            closeFile();
+                            // The next segment syncs the directory before it gets an entry.
+                            Path file = LogSegmentStartEnd.valueOf(start).getFile(storage).toPath();
+                            if (end < start) {
+                                Files.delete(file);
+                            } else {
+                                Files.move(
+                                        file,
+                                        LogSegmentStartEnd.valueOf(start, end)
+                                                .getFile(storage)
+                                                .toPath());
+                            }
+                        }));
     }
 
     void rollLogSegment(LogSegment full) {
@@ -194,13 +206,16 @@ class SegmentedRaftLogWorker {
             flushIndex = Math.min(flushIndex, from - 1);
         }
         CompletableFuture<Void> stateMachineReady = stateMachine.data().truncate(from);
-        return submit(new Change(from - 1, () -> {
-            stateMachineReady.join();
-            truncateFiles(segments);
-            synchronized (this) {
-                truncations.remove();
-            }
-        }));
+        return submit(
+                new Change(
+                        from - 1,
+                        () -> {
+                            stateMachineReady.join();
+                            truncateFiles(segments);
+                            synchronized (this) {
+                                truncations.remove();
+                            }
+                        }));
     }
 
     /**
@@ -226,12 +241,15 @@ class SegmentedRaftLogWorker {
      * journal to keep the deletions in order.
      */
     Task purge(TruncationSegments segments) {
-        return submit(new Change(segments.maxEndIndex(), () -> {
-            SegmentFileInfo[] newestFirst = segments.getToDelete();
-            for (int i = newestFirst.length - 1; i >= 0; i--) {
-                Files.deleteIfExists(newestFirst[i].getFile(storage).toPath());
-            }
-        }));
+        return submit(
+                new Change(
+                        segments.maxEndIndex(),
+                        () -> {
+                            SegmentFileInfo[] newestFirst = segments.getToDelete();
+                            for (int i = newestFirst.length - 1; i >= 0; i--) {
+                                Files.deleteIfExists(newestFirst[i].getFile(storage).toPath());
+                            }
+                        }));
     }
 
     /** Waits while the queue is full, also if interrupted: the log has the change in memory. */
@@ -286,7 +304,9 @@ class SegmentedRaftLogWorker {
     }
 
     private void open(File file, boolean append) throws IOException {
-        out = new SegmentedRaftLogOutputStream(file, append, segmentBytes, preallocatedBytes, buffer);
+        out =
+                new SegmentedRaftLogOutputStream(
+                        file, append, segmentBytes, preallocatedBytes, buffer);
     }
 
     private void closeFile() throws IOException {
