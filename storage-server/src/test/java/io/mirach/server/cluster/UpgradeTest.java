@@ -124,7 +124,7 @@ class UpgradeTest {
         nanos += Duration.ofMillis(NodeObservations.GATEWAY_DOWN_MS + 1).toNanos();
         beat(0, 1, 2, 3);
         upgrade.begin(meta::propose).join();
-        assertThatThrownBy(() -> upgrade.admit("gw1", OLD)).hasMessageContaining("needs level 4");
+        assertThatThrownBy(() -> upgrade.admit("gw1", OLD)).hasMessageContaining("needs level 5");
         upgrade.admit("gw1", ClusterLevel.TOLD);
     }
 
@@ -136,7 +136,7 @@ class UpgradeTest {
         upgrade.begin(meta::propose).join();
         beat(ClusterLevel.NEWEST, 1, 2);
         assertThat(upgrade.view().summary())
-                .isEqualTo("0, being raised to 4: node node-3 has yet to confirm");
+                .isEqualTo("0, being raised to 5: node node-3 has yet to confirm");
         assertThatThrownBy(() -> meta.propose(newer).join())
                 .hasMessageContaining("needs a cluster at level 1");
 
