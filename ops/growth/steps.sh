@@ -39,7 +39,7 @@ cli() {
 }
 
 ask() { # PATH [CURL_OPTION...]
-    curl -sS --fail-with-body --noproxy '*' -m 15 "${@:2}" "http://$asked/v1/$1"
+    curl -sS --fail-with-body --noproxy '*' -m 15 ${token:+-H "Authorization: Bearer $token"} "${@:2}" "http://$asked/v1/$1"
 }
 
 holds() { # PATH FILTER

@@ -42,7 +42,8 @@ class ReleasedDataIT {
                                             .hasSize(3)
                                             .allMatch(
                                                     group ->
-                                                            group.state() == PgView.Condition.HEALTHY));
+                                                            group.state()
+                                                                    == PgView.Condition.HEALTHY));
             endpoints = String.join(",", cluster.httpAddresses());
             for (String volume : List.of("db", "db@first", "db@second", "clone")) {
                 mirach("volume", "export", volume, path("read.raw"));
