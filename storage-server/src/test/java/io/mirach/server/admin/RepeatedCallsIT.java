@@ -1,5 +1,6 @@
 package io.mirach.server.admin;
 
+import java.util.function.Supplier;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -275,7 +276,28 @@ class RepeatedCallsIT {
         }
     }
 
-    private static long firstLong(AttachedVolume volume) {
+    @Test
+void aRetryIsAnsweredAfterARenameAndLeavesTheSuccessorAlone() {
+create("mate");
+String id = create("moved");
+String set = "POST snapshots {'snapshots': ['moved@set', 'mate@set']}";
+List<String> requests = List.of("POST volumes/moved/snapshots {'name': 's'}", set,
+ "POST volumes/moved/clones {'name': 'moved-clone', 'snapshot': 's'}",
+ "POST volumes/moved/snapshots/s/rollback {}",
+ "DELETE volumes/moved/hosts/nqn.2014-08.org.example:host",
+ "POST volumes/moved/rename {'name': 'moved-away'}");
+Supplier<List<String>> tags = () -> requests.stream().map(line -> call(line.startsWith("DELETE") ? 204 : 200, line, IdempotencyKey.HEADER, line)).toList();
+List<String> first = tags.get();
+
+assertThat(tags.get()).isEqualTo(first);
+create("moved");
+assertThat(tags.get()).isEqualTo(first);
+call(200, requests.get(0), IdempotencyKey.HEADER, requests.get(0), IfMatch.HEADER, id);
+assertThat(new ApiCalls(cluster).call(200, set, IdempotencyKey.HEADER, set).body()).containsSubsequence("moved-away", "mate");
+assertThat(cluster.admin().volume("moved").snapshots()).isZero();
+}
+
+private static long firstLong(AttachedVolume volume) {
         ByteBuf read = volume.read(0, Long.BYTES).join();
         try {
             return read.readLong();
@@ -308,7 +330,9 @@ class RepeatedCallsIT {
         atEveryNode(200, "HEAD volumes/judged");
         atEveryNode(404, "HEAD volumes/nobody");
         atEveryNode(200, "GET volumes/judged", IfMatch.HEADER, "\"a,b\", " + tag);
-        atEveryNode(304, "GET volumes/judged", IfMatch.NONE_HEADER, "\"x\", W/" + tag);
+        atEveryNode(304, "GET volumes/judged", IfMatch.NONE_HEADER, "*");
+atEveryNode(200, "GET volumes/judged", IfMatch.NONE_HEADER, tag);
+atEveryNode(200, "GET volumes/judged", IfMatch.NONE_HEADER, "\"x\", W/" + tag);
         atEveryNode(200, "GET volumes/judged", IfMatch.NONE_HEADER, "\"x\"");
         atEveryNode(412, "DELETE volumes/judged", IfMatch.HEADER, "W/" + tag);
         atEveryNode(412, "DELETE volumes/judged", IfMatch.NONE_HEADER, "*");

@@ -1,5 +1,6 @@
 package io.mirach.server.admin.http;
 
+import jakarta.servlet.http.HttpServletRequest;
 import io.javalin.http.ContentTooLargeResponse;
 import io.javalin.http.Context;
 import io.mirach.admin.Routes;
@@ -68,7 +69,7 @@ public final class Exchange {
             Exchange exchange = new Exchange(places, request, (HttpServletResponse) response);
             CURRENT.set(exchange);
             try {
-                router.doFilter(request, response);
+                router.doFilter(IfMatch.hiddenFromRouter((HttpServletRequest) request), response);
             } finally {
                 CURRENT.remove();
                 exchange.place.ifPresent(Shares.Held::close);

@@ -1,5 +1,8 @@
 package io.mirach.server.admin.http;
 
+import org.jspecify.annotations.Nullable;
+import jakarta.servlet.http.HttpServletRequestWrapper;
+import jakarta.servlet.http.HttpServletRequest;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import io.javalin.http.HttpStatus;
@@ -57,7 +60,15 @@ public record IfMatch(Set<Long> ids, LongPredicate excluded) {
                 .orElseGet(() -> new IfMatch(ids));
     }
 
-    /** All of its lines as one. */
+    /** Javalin answers 304 by itself if {@code getHeader} gives the answer's tag for If-None-Match, even after a change. {@link #header} still sees it. */
+static HttpServletRequest hiddenFromRouter(HttpServletRequest request) {
+return new HttpServletRequestWrapper(request) {
+@Override
+public @Nullable String getHeader(String name) { return NONE_HEADER.equalsIgnoreCase(name) ? null : super.getHeader(name); }
+};
+}
+
+/** All of its lines as one. */
     static Optional<String> header(Context request, String name) {
         List<String> lines = Collections.list(request.req().getHeaders(name));
         return lines.isEmpty() ? Optional.empty() : Optional.of(String.join(",", lines));
@@ -122,7 +133,7 @@ public record IfMatch(Set<Long> ids, LongPredicate excluded) {
                 header + ": '" + tags + "' is no id of a volume or snapshot");
     }
 
-    /** Turns the answer to a read into 304 if If-None-Match names its tag. */
+    /** Turns the answer to a read into 304 for {@code If-None-Match: *}, but never for a tag. */
     public static void finishRead(Context request) {
         String tag = request.res().getHeader("ETag");
         if (tag == null || !HttpMessages.isRead(request)) {
@@ -130,12 +141,8 @@ public record IfMatch(Set<Long> ids, LongPredicate excluded) {
         }
         // A volume keeps its tag when it changes, so no cache may go by it.
         request.header("Cache-Control", "no-store");
-        long id = Long.parseLong(tag.replace("\"", ""));
-        if (header(request, NONE_HEADER)
-                .flatMap(IfMatch::weakly)
-                .filter(named -> named.test(id))
-                .isPresent()) {
-            request.status(HttpStatus.NOT_MODIFIED);
+        if (header(request, NONE_HEADER).filter("*"::equals).isPresent()) {
+request.status(HttpStatus.NOT_MODIFIED);
         }
     }
 

@@ -74,7 +74,7 @@ final class Responses {
         if (IfMatch.isTagged(route.output())) {
             header(success, "ETag", "The id, in quotes.");
             if (route.method().equals(HandlerType.GET)) {
-                all.set("304", response("If-None-Match names its id. It may have changed."));
+                all.set("304", response("It exists, and If-None-Match is `*`."));
             }
         }
         for (int status : codes.keySet()) {
