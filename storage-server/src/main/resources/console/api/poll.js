@@ -77,6 +77,11 @@ export function usePoll(path, everyMs, cue) {
       }
     }
 
+    if (!path) {
+      // What is no longer asked for is not behind, and must not pass for current later.
+      report(last);
+      setPolled((before) => (before.view ? { ...before, old: true } : before));
+    }
     ask();
     apiEvents.addEventListener("changed", ask);
     return () => {

@@ -183,6 +183,9 @@ export type TimeSpent = {
   places: { node: string; dir: string; stage: string; meanMs: number; share: number }[];
 };
 
+export type Members = { metaNodes: string[]; nodes: StorageNode[]; outage: Outage | null };
+export type Outage = { detail: string; remedy: string };
+
 export type Topology = { nodes: PlacedNode[] };
 export type PlacedNode = {
   node: StorageNode;

@@ -17,7 +17,7 @@ import { offeredOf, pageAt } from "./pages.js";
 import { sidebar } from "./sidebar.js";
 
 /** @import { Polled } from "../api/poll.js" */
-/** @import { Overview, Session } from "../api/views.js" */
+/** @import { Members, Overview, Session } from "../api/views.js" */
 /** @import { Leaf } from "../ui/elements.js" */
 /** @import { Page, PageProps } from "./pages.js" */
 
@@ -31,6 +31,10 @@ export function Frame({ caller }) {
   const content = useRef(/** @type {HTMLElement | null} */ (null));
   /** @type {Polled<Overview>} */
   const overview = usePoll(may("SEE_VOLUMES") ? v1`/overview` : "", path === "/" ? 2000 : 4000);
+  const leaderless = overview.failure?.code === "NOT_READY" && may("OBSERVE");
+  /** @type {Polled<Members>} */
+  const members = usePoll(leaderless ? v1`/cluster` : "", 2000);
+  const outage = leaderless && !members.old && members.view?.outage ? members.view : undefined;
   const { page, name, within } = pageAt(path);
 
   useLayoutEffect(() => {
@@ -70,7 +74,7 @@ export function Frame({ caller }) {
       ),
       div(
         { class: "stack", key: path },
-        page && may(page.needs) ? h(page.show, { name, overview, top }) : [top(), unavailable(page, caller)],
+        page && may(page.needs) ? h(page.show, { name, overview, outage, top }) : [top(), unavailable(page, caller)],
         h(FormDialog, {}),
       ),
     ),

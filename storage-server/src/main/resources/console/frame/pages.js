@@ -14,7 +14,7 @@ import { VolumesPage } from "../volumes/page.js";
 import { TrashPage } from "../volumes/trash.js";
 
 /** @import { Polled } from "../api/poll.js" */
-/** @import { Overview, Permission } from "../api/views.js" */
+/** @import { Members, Overview, Permission } from "../api/views.js" */
 /** @import { Content, Leaf } from "../ui/elements.js" */
 /** @import { IconName } from "../ui/icons.js" */
 
@@ -30,6 +30,7 @@ import { TrashPage } from "../volumes/trash.js";
  * @typedef {object} PageProps
  * @property {string} name what stands for the star
  * @property {Polled<Overview>} overview
+ * @property {Members} [outage] set while no meta leader answers
  * @property {(...actions: Content[]) => Leaf[]} top the section's heading and tabs
  */
 

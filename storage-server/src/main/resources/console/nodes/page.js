@@ -7,6 +7,7 @@ import { div, h2, header, section } from "../ui/elements.js";
 import { heading, note } from "../ui/layout.js";
 import { loaded } from "../ui/problems.js";
 import { nodeCard } from "./node.js";
+import { outageCard } from "./outage.js";
 
 /** @import { Polled } from "../api/poll.js" */
 /** @import { PlacedNode, Topology } from "../api/views.js" */
@@ -15,9 +16,12 @@ import { nodeCard } from "./node.js";
 const BY_NUMBER = new Intl.Collator("en", { numeric: true });
 
 /** @param {PageProps} props */
-export function NodesPage({ overview }) {
+export function NodesPage({ overview, outage }) {
   /** @type {Polled<Topology>} */
   const topology = usePoll(v1`/topology`, 3000);
+  if (outage) {
+    return [heading("Nodes", null), outageCard(outage)];
+  }
   return [
     heading("Nodes", topology.view && tally(topology.view.nodes)),
     overview.view?.levelling && levellingCard(overview.view.levelling),

@@ -4,6 +4,7 @@ import { v1 } from "../api/http.js";
 import { usePoll } from "../api/poll.js";
 import { ownProject } from "../api/session.js";
 import { LoadCharts } from "../charts/load.js";
+import { outageCard } from "../nodes/outage.js";
 import { isAtRest, levellingCard } from "../pools/levelling.js";
 import { sentence } from "../text/words.js";
 import { a, dd, div, dl, dt, p } from "../ui/elements.js";
@@ -22,7 +23,10 @@ import { workCard } from "./work.js";
 /** @import { PageProps } from "../frame/pages.js" */
 
 /** @param {PageProps} props */
-export function OverviewPage({ overview }) {
+export function OverviewPage({ overview, outage }) {
+  if (outage) {
+    return [heading("Overview", null), outageCard(outage)];
+  }
   return [
     heading("Overview", ownProject() && `Project ${ownProject()}`),
     loaded(overview, (view) => [

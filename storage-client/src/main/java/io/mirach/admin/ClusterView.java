@@ -12,6 +12,7 @@ import java.util.UUID;
  * @param metaLeader the node that leads the meta group, if known
  * @param mapVersion the cluster map's version at the node that answered; 0 while uninitialised
  * @param metaNodes the members of the meta group, by name
+ * @param outage present while no meta leader answers this node
  */
 public record ClusterView(
         Optional<UUID> clusterId,
@@ -19,11 +20,18 @@ public record ClusterView(
         Optional<String> metaLeader,
         long mapVersion,
         List<String> metaNodes,
-        List<NodeSummary> nodes) {
+        List<NodeSummary> nodes, Optional<OutageView> outage) {
+/** Without an outage. */
+public ClusterView(Optional<UUID> clusterId, boolean initialised, Optional<String> metaLeader, long mapVersion, List<String> metaNodes, List<NodeSummary> nodes) {
+this(clusterId, initialised, metaLeader, mapVersion, metaNodes, nodes, Optional.empty());
+}
+
+
     public ClusterView {
         Objects.requireNonNull(clusterId, "clusterId");
         Objects.requireNonNull(metaLeader, "metaLeader");
         metaNodes = List.copyOf(metaNodes);
         nodes = List.copyOf(nodes);
+Objects.requireNonNull(outage, "outage");
     }
 }

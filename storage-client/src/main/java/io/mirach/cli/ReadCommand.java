@@ -68,7 +68,10 @@ public abstract class ReadCommand<T> implements Callable<Integer> {
         return Optional.empty();
     }
 
-    /** What to exit with when the answer came. */
+    /** Shows what is known although no meta leader answers. The command fails afterwards. */
+protected void showWithoutLeader(AdminClient client, PrintWriter out) {}
+
+/** What to exit with when the answer came. */
     protected ExitCode exitCode(T answer) {
         return ExitCode.OK;
     }
@@ -106,12 +109,20 @@ public abstract class ReadCommand<T> implements Callable<Integer> {
     }
 
     ExitCode once(AdminClient client, PrintWriter out) throws InterruptedException {
-        T answer = fetch(client.forOneTask());
-        show(answer, out);
+        T answer = fetchOrExplain(client, out);
+show(answer, out);
         return exitCode(answer);
     }
 
-    /** Ends by Ctrl-C, when the thread is interrupted, or when nobody reads it any more. */
+    private T fetchOrExplain(AdminClient client, PrintWriter out) throws InterruptedException {
+try { return fetch(client.forOneTask()); } catch (MirachException e) {
+if (e.code() == ErrorCode.NOT_READY) {
+try { showWithoutLeader(client, out); } catch (MirachException also) { e.addSuppressed(also); }
+}
+throw e;
+}}
+
+/** Ends by Ctrl-C, when the thread is interrupted, or when nobody reads it any more. */
     private void watch(AdminClient client, Duration interval, PrintWriter out)
             throws InterruptedException {
         CliContext context = MirachCommand.contextOf(spec);
@@ -119,11 +130,12 @@ public abstract class ReadCommand<T> implements Callable<Integer> {
             StringWriter screen = new StringWriter();
             PrintWriter page = new LineWriter(new PrintWriter(screen));
             try {
-                show(fetch(client.forOneTask()), page);
+                show(fetchOrExplain(client, page), page);
             } catch (MirachException e) {
                 // The one who watches wants to see it come back.
                 MirachCli.printError(page, e.code().name(), e.getMessage());
-                page.flush();
+MirachCli.printRemedy(page, e.remedy());
+page.flush();
             }
             out.print(context.terminal() ? CLEAR_SCREEN + screen : screen + "\n");
             if (out.checkError()) {
@@ -133,9 +145,10 @@ public abstract class ReadCommand<T> implements Callable<Integer> {
         }
     }
 
-    final void show(T answer, PrintWriter out) {
-        switch (output) {
-            case TABLE -> print(answer, out);
+    protected final void show(T answer, PrintWriter out) { show(answer, () -> print(answer, out), out); }
+
+/** Shows any answer in the format that was asked for. */
+protected final void show(Object answer, Runnable asTable, PrintWriter out) { switch (output) { case TABLE -> asTable.run();
             case JSON -> json(answer).lines().forEach(out::println);
             case YAML -> out.print(yaml(answer));
         }

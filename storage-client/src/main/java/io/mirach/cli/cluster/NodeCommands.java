@@ -1,5 +1,6 @@
 package io.mirach.cli.cluster;
 
+import io.mirach.admin.ClusterView;
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.NodeSummary;
@@ -44,8 +45,13 @@ public final class NodeCommands {
 
         @Override
         protected void print(List<NodeSummary> nodes, PrintWriter out) {
-            printNodes(nodes, out);
-        }
+            printNodes(nodes, out); }
+
+@Override
+protected void showWithoutLeader(AdminClient client, PrintWriter out) {
+ClusterView cluster = client.cluster();
+if (cluster.outage().isPresent()) { show(cluster.nodes(), out); }
+}
     }
 
     static void printNodes(List<NodeSummary> nodes, PrintWriter out) {

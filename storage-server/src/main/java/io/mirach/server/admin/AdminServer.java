@@ -1,5 +1,7 @@
 package io.mirach.server.admin;
 
+import io.mirach.admin.ClusterView;
+import io.mirach.server.admin.health.RollCall;
 import io.javalin.Javalin;
 import io.javalin.config.JavalinConfig;
 import io.javalin.http.Context;
@@ -37,7 +39,10 @@ public final class AdminServer implements AutoCloseable {
 
     /** A node's place in a cluster, once it has one. */
     public record Membership(
-            ClusterAdmin admin, LeaderForwarding forwarding, ClusterRecovery recovery) {}
+            ClusterAdmin admin, LeaderForwarding forwarding, ClusterRecovery recovery, RollCall rollCall) {
+/** The cluster as this node sees it now. */
+ClusterView clusterFor(Context request) { return rollCall.correct(admin.cluster(), ApiCallers.of(request)); }
+}
 
     /**
      * @param socket of a node that has a state-dir

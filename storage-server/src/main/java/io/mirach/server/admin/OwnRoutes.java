@@ -1,5 +1,6 @@
 package io.mirach.server.admin;
 
+import io.javalin.http.Context;
 import static io.mirach.server.admin.http.HttpMessages.body;
 
 import io.mirach.admin.ClusterView;
@@ -55,13 +56,13 @@ final class OwnRoutes {
                         (node, request) -> node.formation().form(body(request, InitRequest.class)));
         routes.get(Routes.CLUSTER, Permission.LOCATE)
                 .named("getCluster", "Show the cluster as this node knows it")
-                .answersHere(ClusterView.class, (node, request) -> cluster(node));
+                .answersHere(ClusterView.class, (node, request) -> cluster(node, request));
     }
 
-    private static ClusterView cluster(ThisNode node) {
+    private static ClusterView cluster(ThisNode node, Context request) {
         return node.membership()
                 .get()
-                .map(member -> member.admin().cluster())
+                .map(member -> member.clusterFor(request))
                 .orElseGet(
                         () ->
                                 new ClusterView(

@@ -56,7 +56,13 @@ record ThisNode(
         } else if (request.header(LeaderForwarding.HOP_HEADER) != null) {
             throw MirachException.notLeader(Optional.empty());
         } else {
-            member.forwarding().pass(request);
+            forward(member, request);
         }
     }
+
+private static void forward(AdminServer.Membership member, Context request) {
+try { member.forwarding().pass(request); } catch (MirachException e) {
+if (e.code() != ErrorCode.NOT_READY) { throw e; }
+throw member.clusterFor(request).outage().map(outage -> new MirachException(e.code(), outage.detail(), e).withRemedy(outage.remedy())).orElse(e);
+}}
 }

@@ -1,5 +1,6 @@
 package io.mirach.server.node;
 
+import io.mirach.server.admin.health.RollCall;
 import io.mirach.admin.ClusterView;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.client.transport.Pulse;
@@ -76,6 +77,7 @@ public final class ClusterMember implements AutoCloseable {
     private final NodeRecovery recovery;
     private final ClusterAdmin admin;
     private final LeaderForwarding forwarding;
+private final RollCall rollCall;
 
     /**
      * @param opened what has to be closed, the newest first; filled even if this fails
@@ -125,7 +127,8 @@ public final class ClusterMember implements AutoCloseable {
                 new Heartbeats(identity, hosted, keeper, replicas.backfills(), meta, map::topology);
         this.recovery = new NodeRecovery(identity, links, hosted, meta, watch, threads.node);
         this.admin = metaServices.admin(heartbeats::lastAnswer);
-        this.forwarding =
+        this.rollCall = new RollCall(config.name(), heartbeats::unansweredMs, links.connections()::request, () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
+this.forwarding =
                 new LeaderForwarding(
                         config.name(),
                         heartbeats::leaderHttpAddress,
@@ -312,7 +315,7 @@ public final class ClusterMember implements AutoCloseable {
     }
 
     AdminServer.Membership admin() {
-        return new AdminServer.Membership(admin, forwarding, recovery);
+        return new AdminServer.Membership(admin, forwarding, recovery, rollCall);
     }
 
     @Override

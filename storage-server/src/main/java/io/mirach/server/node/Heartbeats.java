@@ -1,5 +1,6 @@
 package io.mirach.server.node;
 
+import java.util.OptionalLong;
 import io.mirach.client.transport.Pulse;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
@@ -82,7 +83,13 @@ final class Heartbeats {
         return currentAnswer().isEmpty();
     }
 
-    private Optional<HeartbeatReply> currentAnswer() {
+    /** The age of the last answer, or -1 if there was none. Empty unless {@link #isUnanswered}. */
+OptionalLong unansweredMs() {
+long ageMs = lastAnswer.map(last -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - last.atNanos())).orElse(-1L);
+return isUnanswered() ? OptionalLong.of(ageMs) : OptionalLong.empty();
+}
+
+private Optional<HeartbeatReply> currentAnswer() {
         long staleNanos =
                 TimeUnit.MILLISECONDS.toNanos(
                         HeartbeatTimes.quietMs(map.get().nodes().size()) + LATE_ANSWER_MS);
