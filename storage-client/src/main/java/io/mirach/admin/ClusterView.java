@@ -20,18 +20,24 @@ public record ClusterView(
         Optional<String> metaLeader,
         long mapVersion,
         List<String> metaNodes,
-        List<NodeSummary> nodes, Optional<OutageView> outage) {
-/** Without an outage. */
-public ClusterView(Optional<UUID> clusterId, boolean initialised, Optional<String> metaLeader, long mapVersion, List<String> metaNodes, List<NodeSummary> nodes) {
-this(clusterId, initialised, metaLeader, mapVersion, metaNodes, nodes, Optional.empty());
-}
-
+        List<NodeSummary> nodes,
+        Optional<OutageView> outage) {
+    /** Without an outage. */
+    public ClusterView(
+            Optional<UUID> clusterId,
+            boolean initialised,
+            Optional<String> metaLeader,
+            long mapVersion,
+            List<String> metaNodes,
+            List<NodeSummary> nodes) {
+        this(clusterId, initialised, metaLeader, mapVersion, metaNodes, nodes, Optional.empty());
+    }
 
     public ClusterView {
         Objects.requireNonNull(clusterId, "clusterId");
         Objects.requireNonNull(metaLeader, "metaLeader");
         metaNodes = List.copyOf(metaNodes);
         nodes = List.copyOf(nodes);
-Objects.requireNonNull(outage, "outage");
+        Objects.requireNonNull(outage, "outage");
     }
 }

@@ -11,5 +11,8 @@ import java.util.Objects;
  * @param remedy what to do
  */
 public record OutageView(long ageMs, String detail, String remedy) {
-public OutageView { Objects.requireNonNull(detail, "detail"); Objects.requireNonNull(remedy, "remedy"); }
+    public OutageView {
+        Objects.requireNonNull(detail, "detail");
+        Objects.requireNonNull(remedy, "remedy");
+    }
 }

@@ -69,9 +69,9 @@ public abstract class ReadCommand<T> implements Callable<Integer> {
     }
 
     /** Shows what is known although no meta leader answers. The command fails afterwards. */
-protected void showWithoutLeader(AdminClient client, PrintWriter out) {}
+    protected void showWithoutLeader(AdminClient client, PrintWriter out) {}
 
-/** What to exit with when the answer came. */
+    /** What to exit with when the answer came. */
     protected ExitCode exitCode(T answer) {
         return ExitCode.OK;
     }
@@ -110,19 +110,26 @@ protected void showWithoutLeader(AdminClient client, PrintWriter out) {}
 
     ExitCode once(AdminClient client, PrintWriter out) throws InterruptedException {
         T answer = fetchOrExplain(client, out);
-show(answer, out);
+        show(answer, out);
         return exitCode(answer);
     }
 
     private T fetchOrExplain(AdminClient client, PrintWriter out) throws InterruptedException {
-try { return fetch(client.forOneTask()); } catch (MirachException e) {
-if (e.code() == ErrorCode.NOT_READY) {
-try { showWithoutLeader(client, out); } catch (MirachException also) { e.addSuppressed(also); }
-}
-throw e;
-}}
+        try {
+            return fetch(client.forOneTask());
+        } catch (MirachException e) {
+            if (e.code() == ErrorCode.NOT_READY) {
+                try {
+                    showWithoutLeader(client, out);
+                } catch (MirachException also) {
+                    e.addSuppressed(also);
+                }
+            }
+            throw e;
+        }
+    }
 
-/** Ends by Ctrl-C, when the thread is interrupted, or when nobody reads it any more. */
+    /** Ends by Ctrl-C, when the thread is interrupted, or when nobody reads it any more. */
     private void watch(AdminClient client, Duration interval, PrintWriter out)
             throws InterruptedException {
         CliContext context = MirachCommand.contextOf(spec);
@@ -134,8 +141,8 @@ throw e;
             } catch (MirachException e) {
                 // The one who watches wants to see it come back.
                 MirachCli.printError(page, e.code().name(), e.getMessage());
-MirachCli.printRemedy(page, e.remedy());
-page.flush();
+                MirachCli.printRemedy(page, e.remedy());
+                page.flush();
             }
             out.print(context.terminal() ? CLEAR_SCREEN + screen : screen + "\n");
             if (out.checkError()) {
@@ -145,10 +152,14 @@ page.flush();
         }
     }
 
-    protected final void show(T answer, PrintWriter out) { show(answer, () -> print(answer, out), out); }
+    protected final void show(T answer, PrintWriter out) {
+        show(answer, () -> print(answer, out), out);
+    }
 
-/** Shows any answer in the format that was asked for. */
-protected final void show(Object answer, Runnable asTable, PrintWriter out) { switch (output) { case TABLE -> asTable.run();
+    /** Shows any answer in the format that was asked for. */
+    protected final void show(Object answer, Runnable asTable, PrintWriter out) {
+        switch (output) {
+            case TABLE -> asTable.run();
             case JSON -> json(answer).lines().forEach(out::println);
             case YAML -> out.print(yaml(answer));
         }

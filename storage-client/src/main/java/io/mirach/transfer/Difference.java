@@ -38,6 +38,14 @@ public final class Difference {
                 throws IOException, InterruptedException;
 
         void zeroes(long offsetBytes, int lengthBytes) throws IOException, InterruptedException;
+
+        /** Whether to {@link #pause} now, after so many bytes were read since the last pause. */
+        default boolean wantsPause(long readBytes) {
+            return false;
+        }
+
+        /** Called while the walk holds no buffer, so that others may use its memory. */
+        default void pause() throws InterruptedException {}
     }
 
     /** For who wants the digest alone. */
@@ -65,6 +73,7 @@ public final class Difference {
     private byte[] before = new byte[0];
     private byte[] after = new byte[0];
     private int bytesInFlight;
+    private long bytesSincePause;
 
     /**
      * @param digest empty for a copy, which leaves nothing out
@@ -166,6 +175,16 @@ public final class Difference {
         if (Thread.interrupted()) {
             throw new InterruptedException();
         }
+        if (sink.wantsPause(bytesSincePause)) {
+            while (!steps.isEmpty()) {
+                finish(steps.remove());
+            }
+            before = new byte[0];
+            after = new byte[0];
+            bytesSincePause = 0;
+            sink.pause();
+        }
+        bytesSincePause += length;
         int versions = from.isPresent() ? 2 : 1;
         while (steps.size() == MAX_STEPS
                 || (bytesInFlight + length) * versions > MAX_BYTES_IN_FLIGHT) {

@@ -26,11 +26,13 @@ import java.util.Optional;
 public final class Download {
     private final StoredChain chain;
     private final Pace pace;
+    private final Pace.Share memory;
     private final Meter meter;
 
     public Download(StoredChain chain, Pace pace, Meter meter) {
         this.chain = chain;
         this.pace = pace;
+        this.memory = pace.share(chain.store);
         this.meter = meter;
     }
 
@@ -49,13 +51,13 @@ public final class Download {
         Blocking.call(
                 () -> {
                     try (VolumeTarget target = new VolumeTarget(volume, pace.restore);
-                            Pipeline pipeline = pace.pipeline()) {
+                            Pipeline pipeline = memory.pipeline()) {
                         Pass pass = new Pass(manifest, 0, target, pipeline);
                         target.clearAround(manifest);
                         for (Region region : manifest.regions()) {
                             BlockRange blocks =
                                     StoredChain.blocksOf(manifest.backup(), region.index());
-                            ContentDigest held = target.digest(Runs.allocated(volume, blocks));
+                            ContentDigest held = digest(volume, blocks);
                             if (held.toString().equals(region.digest())) {
                                 pass.progress.advance(Rewrites.bytesOf(region.pieces()));
                                 continue;
@@ -69,6 +71,19 @@ public final class Download {
                     }
                     return FutureFailure.await(volume.flush());
                 });
+    }
+
+    private ContentDigest digest(VolumeIo volume, BlockRange blocks)
+            throws IOException, InterruptedException {
+        ContentDigest digest = ContentDigest.ofNothing();
+        // A restore into an empty volume does not queue behind backups for a reader.
+        if (Runs.allocated(volume, blocks).next() != null) {
+            try (ReaderTurns reader = memory.reader(Difference.NOWHERE)) {
+                Difference.walk(
+                        Optional.empty(), volume, blocks, digest, reader, pace.restore::take);
+            }
+        }
+        return digest;
     }
 
     /**
@@ -87,7 +102,7 @@ public final class Download {
         Blocking.call(
                 () -> {
                     try (VolumeTarget target = new VolumeTarget(volume, pace.restore);
-                            Pipeline pipeline = pace.pipeline()) {
+                            Pipeline pipeline = memory.pipeline()) {
                         Pass pass = new Pass(manifest, heldNumber, target, pipeline);
                         target.clearAround(manifest);
                         for (Region region : manifest.regions()) {
@@ -100,13 +115,15 @@ public final class Download {
                         }
                         pipeline.finish();
                     }
-                    Difference.walk(
-                            Optional.of(held),
-                            volume,
-                            Difference.EVERYWHERE,
-                            digest,
-                            Difference.NOWHERE,
-                            pace.restore::take);
+                    try (ReaderTurns reader = memory.reader(Difference.NOWHERE)) {
+                        Difference.walk(
+                                Optional.of(held),
+                                volume,
+                                Difference.EVERYWHERE,
+                                digest,
+                                reader,
+                                pace.restore::take);
+                    }
                     return FutureFailure.await(volume.flush());
                 });
         if (!digest.toString().equals(digestOf(manifest))) {
@@ -125,7 +142,7 @@ public final class Download {
                 () -> {
                     FileTarget target = new FileTarget(emptyFile);
                     target.zeroes(manifest.backup().volume().sizeBytes() - 1, 1);
-                    try (Pipeline pipeline = pace.pipeline()) {
+                    try (Pipeline pipeline = memory.pipeline()) {
                         Pass pass = new Pass(manifest, 0, target, pipeline);
                         for (Region region : manifest.regions()) {
                             pass.apply(region, true);
@@ -184,7 +201,7 @@ public final class Download {
                                             check,
                                             overwrites);
                     pipeline.start(
-                            () -> pace.withPart(work),
+                            () -> memory.withPart(work),
                             applied -> {
                                 digest.add(applied.change());
                                 progress.advance(applied.dataBytes());

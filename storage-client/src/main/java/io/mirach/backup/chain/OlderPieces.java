@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * What a backup does with the pieces that a region has already. It does so before it writes a part
  * of that region: damage makes the region whole, and a name must never get other content.
  */
-record OlderPieces(StoredChain chain, Pace pace, Upload.Order order, int region) {
+record OlderPieces(StoredChain chain, Pace.Share memory, Upload.Order order, int region) {
     /** At most 1.7 MiB. The lists of further parts are fetched a second time. */
     private static final int MAX_KEPT_LISTS = 32;
 
@@ -24,7 +24,7 @@ record OlderPieces(StoredChain chain, Pace pace, Upload.Order order, int region)
         return StoredChain.ifSound(
                 () -> {
                     List<Piece> locked = new ArrayList<>();
-                    try (Pipeline pipeline = pace.pipeline()) {
+                    try (Pipeline pipeline = memory.pipeline()) {
                         for (Piece piece : pieces) {
                             locked.add(
                                     piece.lockedUntilMs() < order.backup().lockedUntilMs()
@@ -58,16 +58,16 @@ record OlderPieces(StoredChain chain, Pace pace, Upload.Order order, int region)
     }
 
     /** The blocks that any of them covers. Empty if a part cannot be read. */
-    Optional<Runs> covered(List<Piece> pieces) {
+    Optional<Runs> covered(List<Piece> pieces, PieceWriter writer) {
         return StoredChain.ifSound(
                 () -> {
                     Map<String, Ranges> kept = new HashMap<>();
-                    try (Pipeline pipeline = pace.pipeline()) {
+                    try (Pipeline pipeline = memory.pipeline()) {
                         for (Piece piece : pieces) {
                             for (int i = 0; i < piece.parts(); i++) {
                                 int part = i;
                                 pipeline.start(
-                                        () -> fetch(piece, part),
+                                        () -> fetch(piece, part, memory.takePart()),
                                         ranges -> {
                                             if (kept.size() < MAX_KEPT_LISTS) {
                                                 kept.put(
@@ -81,20 +81,19 @@ record OlderPieces(StoredChain chain, Pace pace, Upload.Order order, int region)
                     }
                     Runs all = () -> null;
                     for (Piece piece : pieces) {
-                        all = Runs.union(all, runs(piece, kept));
+                        all = Runs.union(all, runs(piece, kept, writer));
                     }
                     return all;
                 });
     }
 
-    private Ranges fetch(Piece piece, int part) {
-        return Blocking.call(
-                () ->
-                        pace.withPart(
-                                () -> chain.part(order.backup(), region, piece, part).ranges()));
+    private Ranges fetch(Piece piece, int part, Budget.Lease lease) {
+        try (lease) {
+            return chain.part(order.backup(), region, piece, part).ranges();
+        }
     }
 
-    private Runs runs(Piece piece, Map<String, Ranges> kept) {
+    private Runs runs(Piece piece, Map<String, Ranges> kept, PieceWriter writer) {
         return new Runs() {
             private Runs current = () -> null;
             private int part;
@@ -106,7 +105,8 @@ record OlderPieces(StoredChain chain, Pace pace, Upload.Order order, int region)
                     return run;
                 }
                 Ranges ranges = kept.remove(chain.names.part(region, piece, part));
-                current = (ranges == null ? fetch(piece, part) : ranges).runs();
+                current =
+                        (ranges == null ? fetch(piece, part, writer.anotherPart()) : ranges).runs();
                 part++;
                 return current.next();
             }

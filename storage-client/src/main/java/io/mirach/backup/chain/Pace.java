@@ -1,32 +1,33 @@
 package io.mirach.backup.chain;
 
 import io.mirach.backup.format.PartDraft;
+import io.mirach.backup.store.ObjectStore;
+import io.mirach.transfer.Difference;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.lang.ref.SoftReference;
 import java.util.Deque;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * What the jobs of a process share: two rates, and memory for four parts. Jobs get both in the
- * order in which they ask, so a long one does not starve the others. Thread-safe.
+ * What the jobs of a process share: two rates, and a {@link Budget} each for parts and for reads of
+ * volumes. Thread-safe.
  */
 public final class Pace implements AutoCloseable {
-    static final int PARTS = 4;
+    static final int PARTS = 6;
+    static final int PARTS_PER_JOB = PARTS / 2;
+    static final int READERS = 6;
 
     final Rate backup;
     final Rate restore;
 
-    private final Semaphore parts = new Semaphore(PARTS, true);
-
-    /** A merge reads parts while it fills one. If drafts could take all memory, it would hang. */
-    private final Semaphore drafts = new Semaphore(PARTS - 1, true);
-
+    private final Budget parts = new Budget(PARTS);
+    private final Budget readers = new Budget(READERS);
     private final Deque<SoftReference<byte[]>> spare = new ConcurrentLinkedDeque<>();
     private final ExecutorService threads =
             Executors.newCachedThreadPool(new DefaultThreadFactory("backup-part", true));
@@ -37,39 +38,66 @@ public final class Pace implements AutoCloseable {
         restore = new Rate(restoreBytesPerSecond);
     }
 
-    /** Runs work that has one part in memory, and asks for no other. */
-    <T> T withPart(Blocking<T> work) throws IOException, InterruptedException {
-        parts.acquire();
-        try {
-            return work.run();
-        } finally {
-            parts.release();
+    /** For one job on that store. */
+    Share share(ObjectStore store) {
+        return new Share(store);
+    }
+
+    /** A job's access to the budgets. A reader may wait for a part, but never the reverse. */
+    final class Share {
+        private final ObjectStore store;
+
+        private Share(ObjectStore store) {
+            this.store = store;
+        }
+
+        /** Waits for the memory of one walk, which must use the result as its sink. */
+        ReaderTurns reader(Difference.Sink sink) throws InterruptedException {
+            return new ReaderTurns(readers, store, sink);
+        }
+
+        /** Runs work that has one part in memory, and asks for no other. */
+        <T> T withPart(Blocking<T> work) throws IOException, InterruptedException {
+            Budget.Lease lease = takePart();
+            try (lease) {
+                return work.run();
+            }
+        }
+
+        Budget.Lease takePart() throws InterruptedException {
+            return parts.take(store, this);
+        }
+
+        Optional<Budget.Lease> tryTakePart() {
+            return parts.tryTake(store, this);
+        }
+
+        /** For a draft; must be given back once. */
+        Buffer takeBuffer() throws InterruptedException {
+            Budget.Lease lease = takePart();
+            SoftReference<byte[]> kept = spare.poll();
+            byte[] bytes = kept == null ? null : kept.get();
+            return new Buffer(lease, bytes == null ? new byte[PartDraft.BUFFER_BYTES] : bytes);
+        }
+
+        Pipeline pipeline() {
+            return new Pipeline(threads, PARTS_PER_JOB);
         }
     }
 
-    /** For a draft; must be given back once. */
-    byte[] takeBuffer() throws InterruptedException {
-        drafts.acquire();
-        try {
-            parts.acquire();
-        } catch (InterruptedException e) {
-            drafts.release();
-            throw e;
+    final class Buffer {
+        final byte[] bytes;
+        private final Budget.Lease lease;
+
+        private Buffer(Budget.Lease lease, byte[] bytes) {
+            this.lease = lease;
+            this.bytes = bytes;
         }
-        SoftReference<byte[]> kept = spare.poll();
-        byte[] buffer = kept == null ? null : kept.get();
-        return buffer == null ? new byte[PartDraft.BUFFER_BYTES] : buffer;
-    }
 
-    void giveBack(byte[] buffer) {
-        spare.push(new SoftReference<>(buffer));
-        parts.release();
-        drafts.release();
-    }
-
-    /** One job leaves a part to the others, also while its store hangs. */
-    Pipeline pipeline() {
-        return new Pipeline(threads, PARTS - 1);
+        void giveBack() {
+            spare.push(new SoftReference<>(bytes));
+            lease.close();
+        }
     }
 
     @Override

@@ -9,19 +9,24 @@ import org.jspecify.annotations.Nullable;
 /** Cuts a piece into parts, which other threads seal and store. Confined to a job's thread. */
 final class PieceWriter implements Difference.Sink, AutoCloseable {
     private final StoredChain chain;
-    private final Pace pace;
+    private final Pace.Share memory;
     private final Pipeline pipeline;
     private final Upload.Order order;
     private final int region;
-    private byte @Nullable [] buffer;
+    private Pace.@Nullable Buffer buffer;
     private @Nullable PartDraft draft;
     private int parts;
     private long dataBytes;
     private long storedBytes;
 
-    PieceWriter(StoredChain chain, Pace pace, Pipeline pipeline, Upload.Order order, int region) {
+    PieceWriter(
+            StoredChain chain,
+            Pace.Share memory,
+            Pipeline pipeline,
+            Upload.Order order,
+            int region) {
         this.chain = chain;
-        this.pace = pace;
+        this.memory = memory;
         this.pipeline = pipeline;
         this.order = order;
         this.region = region;
@@ -46,10 +51,16 @@ final class PieceWriter implements Difference.Sink, AutoCloseable {
         }
     }
 
+    /** The readers that go next may need the draft's memory. */
+    @Override
+    public void pause() throws InterruptedException {
+        send();
+    }
+
     private PartDraft draft() throws InterruptedException {
         if (draft == null) {
-            buffer = pace.takeBuffer();
-            draft = new PartDraft(buffer);
+            buffer = memory.takeBuffer();
+            draft = new PartDraft(buffer.bytes);
         }
         return draft;
     }
@@ -57,8 +68,8 @@ final class PieceWriter implements Difference.Sink, AutoCloseable {
     /** Ends the part that is being filled, if there is one. */
     void send() throws InterruptedException {
         PartDraft full = draft;
-        byte[] bytes = buffer;
-        if (full == null || bytes == null) {
+        Pace.Buffer sent = buffer;
+        if (full == null || sent == null) {
             return;
         }
         String name =
@@ -67,15 +78,28 @@ final class PieceWriter implements Difference.Sink, AutoCloseable {
                 () -> {
                     try {
                         int length = full.seal(chain.key, name);
-                        chain.store.put(name, bytes, length, order.lockPiecesUntilMs());
+                        chain.store.put(name, sent.bytes, length, order.lockPiecesUntilMs());
                         return length;
                     } finally {
-                        pace.giveBack(bytes);
+                        sent.giveBack();
                     }
                 },
                 length -> storedBytes += length);
         draft = null;
         buffer = null;
+    }
+
+    /**
+     * For reading an older part. If that has to wait, the draft is sent first: merges that wait
+     * with their drafts could wait for each other.
+     */
+    Budget.Lease anotherPart() throws InterruptedException {
+        Optional<Budget.Lease> free = memory.tryTakePart();
+        if (free.isPresent()) {
+            return free.get();
+        }
+        send();
+        return memory.takePart();
     }
 
     /** Once the pipeline has finished its parts. Empty if it was given nothing. */
@@ -95,7 +119,7 @@ final class PieceWriter implements Difference.Sink, AutoCloseable {
     @Override
     public void close() {
         if (buffer != null) {
-            pace.giveBack(buffer);
+            buffer.giveBack();
             buffer = null;
         }
     }

@@ -224,7 +224,7 @@ public final class StoredChain {
         store.put(name, bytes, bytes.length, lockedUntilMs);
     }
 
-    /** Only within {@link Pace#withPart}. */
+    /** Only with a lease for a part: see {@link Pace.Share}. */
     Part part(Backup backup, int region, Piece piece, int index) {
         String name = names.part(region, piece, index);
         return anyVersion(

@@ -63,11 +63,13 @@ public final class Upload {
 
     private final StoredChain chain;
     private final Pace pace;
+    private final Pace.Share memory;
     private final Meter meter;
 
     public Upload(StoredChain chain, Pace pace, Meter meter) {
         this.chain = chain;
         this.pace = pace;
+        this.memory = pace.share(chain.store);
         this.meter = meter;
     }
 
@@ -81,7 +83,7 @@ public final class Upload {
     public void run(Order order, Consumer<Region> finished) {
         Blocking.call(
                 () -> {
-                    try (Pipeline pipeline = pace.pipeline()) {
+                    try (Pipeline pipeline = memory.pipeline()) {
                         new Attempt(order, pipeline).run(finished);
                     }
                     return order;
@@ -140,7 +142,7 @@ public final class Upload {
                         order.base()
                                 .flatMap(base -> base.manifest().region(index))
                                 .orElseGet(() -> empty(index));
-                try (PieceWriter writer = new PieceWriter(chain, pace, pipeline, order, index)) {
+                try (PieceWriter writer = new PieceWriter(chain, memory, pipeline, order, index)) {
                     Outcome outcome = write(old, writer);
                     writer.send();
                     pipeline.afterwards(
@@ -166,7 +168,7 @@ public final class Upload {
                 throws IOException, InterruptedException {
             int index = old.index();
             List<Piece> pieces = old.pieces();
-            OlderPieces older = new OlderPieces(chain, pace, order, index);
+            OlderPieces older = new OlderPieces(chain, memory, order, index);
             boolean whole = from.isPresent() && (order.rewrite().contains(index) || isCut(index));
             if (!whole && Rewrites.surelyKeepsAll(old, listedBytes[index])) {
                 Optional<List<Piece>> locked = older.locked(pieces);
@@ -181,7 +183,7 @@ public final class Upload {
             boolean changed = !next.digest().equals(old.digest());
             int kept = whole ? 0 : rewrites.kept(pieces, changed, written.bytes, next.dataBytes());
             List<Piece> taken = pieces.subList(kept, pieces.size());
-            Optional<Runs> covered = kept == 0 ? Optional.empty() : older.covered(taken);
+            Optional<Runs> covered = kept == 0 ? Optional.empty() : older.covered(taken, writer);
             Optional<List<Piece>> locked =
                     covered.flatMap(sound -> older.locked(pieces.subList(0, kept)));
             if (locked.isEmpty()) {
@@ -191,11 +193,13 @@ public final class Upload {
             if (!taken.isEmpty()) {
                 progress.expect(listedBytes[index] + Rewrites.bytesOf(taken));
                 Runs listed = Runs.changed(from, order.snapshot(), span(index));
-                Difference.copy(
-                        order.snapshot(),
-                        Runs.union(listed, covered.orElseThrow()),
-                        writer,
-                        this::read);
+                try (ReaderTurns reader = memory.reader(writer)) {
+                    Difference.copy(
+                            order.snapshot(),
+                            Runs.union(listed, covered.orElseThrow()),
+                            reader,
+                            this::read);
+                }
             } else if (changed) {
                 progress.expect(listedBytes[index]);
                 return changes(old, writer, locked.get());
@@ -207,8 +211,10 @@ public final class Upload {
                 throws IOException, InterruptedException {
             ContentDigest digest = ContentDigest.parse(old.digest());
             if (listedBytes[old.index()] > 0 || isCut(old.index())) {
-                Difference.walk(
-                        from, order.snapshot(), span(old.index()), digest, sink, this::read);
+                try (ReaderTurns reader = memory.reader(sink)) {
+                    Difference.walk(
+                            from, order.snapshot(), span(old.index()), digest, reader, this::read);
+                }
             }
             return new Outcome(digest.toString(), old.dataBytes() + digest.grownBytes(), kept);
         }
@@ -217,8 +223,15 @@ public final class Upload {
                 throws IOException, InterruptedException {
             progress.expect(Math.max(0, expected.dataBytes()));
             ContentDigest digest = ContentDigest.ofNothing();
-            Difference.walk(
-                    Optional.empty(), order.snapshot(), span(index), digest, writer, this::read);
+            try (ReaderTurns reader = memory.reader(writer)) {
+                Difference.walk(
+                        Optional.empty(),
+                        order.snapshot(),
+                        span(index),
+                        digest,
+                        reader,
+                        this::read);
+            }
             if (!digest.toString().equals(expected.digest())) {
                 throw new MirachException(
                         ErrorCode.CHECKSUM_MISMATCH,

@@ -43,11 +43,13 @@ public final class Verification {
 
     private final StoredChain chain;
     private final Pace pace;
+    private final Pace.Share memory;
     private final Meter meter;
 
     public Verification(StoredChain chain, Pace pace, Meter meter) {
         this.chain = chain;
         this.pace = pace;
+        this.memory = pace.share(chain.store);
         this.meter = meter;
     }
 
@@ -126,7 +128,7 @@ public final class Verification {
     }
 
     private <T> Optional<T> read(Blocking<T> part) {
-        return StoredChain.ifSound(() -> pace.withPart(part));
+        return StoredChain.ifSound(() -> memory.withPart(part));
     }
 
     private void count(Ranges read, Progress progress) {

@@ -4,6 +4,7 @@ import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.admin.backup.work.JobStep;
 import io.mirach.admin.backup.work.Problems;
 import io.mirach.backup.chain.Download;
+import io.mirach.backup.chain.PackedManifest;
 import io.mirach.backup.chain.StoredChain;
 import io.mirach.backup.chain.Upload;
 import io.mirach.backup.store.ObjectStore;
@@ -28,8 +29,6 @@ final class BackingUp {
     private static final long LOG_NANOS = Duration.ofMinutes(1).toNanos();
     private static final int REGIONS_PER_STEP = 64;
 
-    private record Decided(StoredChain chain, Manifest manifest) {}
-
     private final Workshop shop;
     private final RunningJob running;
     private final BackupJob.BackUp job;
@@ -52,19 +51,20 @@ final class BackingUp {
                             .withRemedy("set the clocks of nodes and worker right"));
         }
         ObjectStore store = shop.checked(job.store());
-        List<Decided> all = new ArrayList<>();
+        List<PackedManifest> all = new ArrayList<>();
         for (BackupJob.Source source : job.sources()) {
             StoredChain chain = chain(store, source);
             Optional<Manifest> previous = source.base().map(base -> previous(chain, base));
             List<Region> changed = new ArrayList<>(source.uploaded());
             if (!job.complete()) {
                 upload(chain, source, previous, changed);
+                running.closeSnapshots();
                 shop.lockKeys(chain, source.backup().lockedUntilMs());
             }
-            all.add(new Decided(chain, Manifest.after(previous, source.backup(), changed)));
+            all.add(new PackedManifest(chain, Manifest.after(previous, source.backup(), changed)));
         }
         running.log(new JobStep.Complete(job.schedule(), job.attempt()));
-        all.forEach(each -> each.chain().publish(each.manifest()));
+        all.forEach(each -> each.chain().publish(each.unpack()));
         running.log(
                 new JobStep.Published(
                         job.schedule(),
@@ -72,8 +72,8 @@ final class BackingUp {
                         all.stream().map(BackingUp::written).toList()));
     }
 
-    private static JobStep.Written written(Decided backup) {
-        Manifest manifest = backup.manifest();
+    private static JobStep.Written written(PackedManifest backup) {
+        Manifest manifest = backup.unpack();
         return new JobStep.Written(
                 Download.digestOf(manifest),
                 manifest.dataBytes(),

@@ -4,6 +4,7 @@ import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.admin.backup.work.JobStep;
 import io.mirach.admin.backup.work.Problems;
 import io.mirach.backup.chain.Download;
+import io.mirach.backup.chain.PackedManifest;
 import io.mirach.backup.chain.StoredChain;
 import io.mirach.backup.store.ObjectStore;
 import io.mirach.client.AttachedVolume;
@@ -31,7 +32,7 @@ final class Following {
     private final BackupJob.Follow job;
     private final ObjectStore store;
     private final Map<UUID, StoredChain> chains = new HashMap<>();
-    private final Map<BackupId, Manifest> manifests = new HashMap<>();
+    private final Map<BackupId, PackedManifest> manifests = new HashMap<>();
     private long attempt;
 
     Following(Workshop shop, RunningJob running, BackupJob.Follow job) {
@@ -145,7 +146,7 @@ final class Following {
         return others;
     }
 
-    private void apply(List<Manifest> wanted) throws InterruptedException {
+    private void apply(List<PackedManifest> wanted) throws InterruptedException {
         running.log(
                 new JobStep.Claimed(
                         job.follower(),
@@ -153,7 +154,8 @@ final class Following {
                         shop.ownerProofSha256(),
                         wanted.stream().map(each -> each.backup().volume().sizeBytes()).toList()));
         List<JobStep.Copy> copies = new ArrayList<>();
-        for (Manifest manifest : wanted) {
+        for (PackedManifest packed : wanted) {
+            Manifest manifest = packed.unpack();
             BackupJob.Target target = job.targets().get(copies.size());
             AttachedVolume volume =
                     running.attach(target.volume(), manifest.backup().volume().sizeBytes());
@@ -167,6 +169,7 @@ final class Following {
                         running.open(target.volume(), base.snapshot()),
                         base.number(),
                         base.digest());
+                running.closeSnapshots();
             } else {
                 download.restore(manifest, volume);
             }
@@ -181,7 +184,9 @@ final class Following {
         return chains.computeIfAbsent(id, same -> StoredChain.open(store, id, shop.keys()));
     }
 
-    private Manifest manifest(BackupId id) {
-        return manifests.computeIfAbsent(id, same -> chain(id.chain()).manifest(id.number()));
+    private PackedManifest manifest(BackupId id) {
+        StoredChain chain = chain(id.chain());
+        return manifests.computeIfAbsent(
+                id, same -> new PackedManifest(chain, chain.manifest(id.number())));
     }
 }

@@ -33,7 +33,8 @@ final class RunningJob implements Meter, AutoCloseable {
     private final JobId id;
     private final LeaderLink leader;
     private final Workshop shop;
-    private final List<Runnable> open = new ArrayList<>();
+    private final List<Runnable> snapshots = new ArrayList<>();
+    private final List<Runnable> attachments = new ArrayList<>();
     private final long begunNanos = System.nanoTime();
     // Of the volumes before the present one.
     private long earlierBytes;
@@ -100,14 +101,20 @@ final class RunningJob implements Meter, AutoCloseable {
                                         new MirachException(
                                                 ErrorCode.NO_SUCH_SNAPSHOT,
                                                 "the snapshot was deleted meanwhile"));
-        return kept(VolumeConnection.open(client, volume, name, snapshot), OpenSnapshot::close);
+        return kept(
+                VolumeConnection.open(client, volume, name, snapshot),
+                OpenSnapshot::close,
+                snapshots);
     }
 
     /** Once it has grown to that size. */
     AttachedVolume attach(VolumeId volume, long sizeBytes) throws InterruptedException {
         MirachClient client = shop.client();
         AttachedVolume attached =
-                kept(client.attach(volume, Attachment.Mode.READ_WRITE), AttachedVolume::detach);
+                kept(
+                        client.attach(volume, Attachment.Mode.READ_WRITE),
+                        AttachedVolume::detach,
+                        attachments);
         while (attached.sizeBytes() < sizeBytes) {
             if (attached.closed().isDone()) {
                 throw VolumeConnection.get(attached.explanation());
@@ -118,14 +125,21 @@ final class RunningJob implements Meter, AutoCloseable {
     }
 
     /** It is closed with the job, also if it comes after that. */
-    private <T> T kept(CompletableFuture<T> coming, Consumer<T> closing)
+    private static <T> T kept(CompletableFuture<T> coming, Consumer<T> closing, List<Runnable> open)
             throws InterruptedException {
         open.add(() -> coming.thenAccept(closing));
         return VolumeConnection.get(coming);
     }
 
+    /** After each volume, so that a set has no more open than a single volume. */
+    void closeSnapshots() {
+        snapshots.forEach(Runnable::run);
+        snapshots.clear();
+    }
+
     @Override
     public void close() {
-        open.forEach(Runnable::run);
+        closeSnapshots();
+        attachments.forEach(Runnable::run);
     }
 }

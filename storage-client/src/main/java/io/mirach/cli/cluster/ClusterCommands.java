@@ -219,7 +219,13 @@ public final class ClusterCommands {
                                     .collect(Collectors.joining(", ")));
             out.println();
             NodeCommands.printNodes(cluster.nodes(), out);
-cluster.outage().ifPresent(outage -> { OutageStatus.printAge(outage, out); out.println("warning: " + outage.detail()); out.println("next: " + outage.remedy()); });
+            cluster.outage()
+                    .ifPresent(
+                            outage -> {
+                                OutageStatus.printAge(outage, out);
+                                out.println("warning: " + outage.detail());
+                                out.println("next: " + outage.remedy());
+                            });
         }
 
         private static boolean isLeader(ClusterView cluster, String node) {

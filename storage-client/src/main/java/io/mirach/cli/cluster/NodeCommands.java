@@ -1,8 +1,8 @@
 package io.mirach.cli.cluster;
 
-import io.mirach.admin.ClusterView;
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.ClusterView;
 import io.mirach.admin.NodeSummary;
 import io.mirach.admin.Routes;
 import io.mirach.cli.ReadCommand;
@@ -45,13 +45,16 @@ public final class NodeCommands {
 
         @Override
         protected void print(List<NodeSummary> nodes, PrintWriter out) {
-            printNodes(nodes, out); }
+            printNodes(nodes, out);
+        }
 
-@Override
-protected void showWithoutLeader(AdminClient client, PrintWriter out) {
-ClusterView cluster = client.cluster();
-if (cluster.outage().isPresent()) { show(cluster.nodes(), out); }
-}
+        @Override
+        protected void showWithoutLeader(AdminClient client, PrintWriter out) {
+            ClusterView cluster = client.cluster();
+            if (cluster.outage().isPresent()) {
+                show(cluster.nodes(), out);
+            }
+        }
     }
 
     static void printNodes(List<NodeSummary> nodes, PrintWriter out) {

@@ -11,26 +11,48 @@ import java.util.Optional;
 import java.util.UUID;
 
 /** The fields of a {@link StatusView} that are known without a meta leader. */
-record OutageStatus(Optional<UUID> clusterId, StatusView.Health health, List<StatusView.Reason> reasons, long mapVersion, List<NodeSummary> nodes, OutageView outage) {
-static OutageStatus of(ClusterView cluster, OutageView outage) {
-var reason = new StatusView.Reason(StatusView.Health.ERROR, "META_NO_LEADER", outage.detail(), outage.remedy(), List.of());
-return new OutageStatus(cluster.clusterId(), reason.severity(), List.of(reason), cluster.mapVersion(), cluster.nodes(), outage);
-}
+record OutageStatus(
+        Optional<UUID> clusterId,
+        StatusView.Health health,
+        List<StatusView.Reason> reasons,
+        long mapVersion,
+        List<NodeSummary> nodes,
+        OutageView outage) {
+    static OutageStatus of(ClusterView cluster, OutageView outage) {
+        var reason =
+                new StatusView.Reason(
+                        StatusView.Health.ERROR,
+                        "META_NO_LEADER",
+                        outage.detail(),
+                        outage.remedy(),
+                        List.of());
+        return new OutageStatus(
+                cluster.clusterId(),
+                reason.severity(),
+                List.of(reason),
+                cluster.mapVersion(),
+                cluster.nodes(),
+                outage);
+    }
 
-/** The reason and the remedy follow as the command's error. */
-void print(PrintWriter out) {
-out.println("cluster " + clusterId.map(UUID::toString).orElse("-"));
-out.println("  health       " + health);
-out.println("  meta         no leader, map version " + mapVersion);
-out.println("  storage      unknown without a meta leader");
-out.println();
-NodeCommands.printNodes(nodes, out);
-printAge(outage, out);
-}
+    /** The reason and the remedy follow as the command's error. */
+    void print(PrintWriter out) {
+        out.println("cluster " + clusterId.map(UUID::toString).orElse("-"));
+        out.println("  health       " + health);
+        out.println("  meta         no leader, map version " + mapVersion);
+        out.println("  storage      unknown without a meta leader");
+        out.println();
+        NodeCommands.printNodes(nodes, out);
+        printAge(outage, out);
+    }
 
-/** Goes below a table of nodes. */
-static void printAge(OutageView outage, PrintWriter out) {
-out.println("STATE and SEEN are current; the rest is " + (outage.ageMs() < 0 ? "from before the last start of the node that was asked" : Wording.age(outage.ageMs()) + " old"));
-out.println();
-}
+    /** Goes below a table of nodes. */
+    static void printAge(OutageView outage, PrintWriter out) {
+        out.println(
+                "STATE and SEEN are current; the rest is "
+                        + (outage.ageMs() < 0
+                                ? "from before the last start of the node that was asked"
+                                : Wording.age(outage.ageMs()) + " old"));
+        out.println();
+    }
 }

@@ -1,9 +1,9 @@
 package io.mirach.cli.cluster;
 
-import io.mirach.admin.ClusterView;
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.AttachmentView;
+import io.mirach.admin.ClusterView;
 import io.mirach.admin.GatewayView;
 import io.mirach.admin.NodeSummary;
 import io.mirach.admin.Routes;
@@ -30,7 +30,7 @@ import picocli.CommandLine.Option;
         description = {
             "Show the cluster's health in one screen; --detail tells each replica apart.",
             "Exits with 6 when the health is ERROR, so that scripts can ask for it.",
-"Without a quorum it shows which nodes answer, and exits with 4."
+            "Without a quorum it shows which nodes answer, and exits with 4."
         },
         footer = {
             "",
@@ -57,12 +57,15 @@ public final class StatusCommand extends ReadCommand<StatusView> {
     }
 
     @Override
-protected void showWithoutLeader(AdminClient client, PrintWriter out) {
-ClusterView cluster = client.cluster();
-cluster.outage().map(outage -> OutageStatus.of(cluster, outage)).ifPresent(status -> show(status, () -> status.print(out), out));
-}
+    protected void showWithoutLeader(AdminClient client, PrintWriter out) {
+        ClusterView cluster = client.cluster();
+        cluster.outage()
+                .map(outage -> OutageStatus.of(cluster, outage))
+                .ifPresent(status -> show(status, () -> status.print(out), out));
+    }
 
-@Override protected ExitCode exitCode(StatusView status) {
+    @Override
+    protected ExitCode exitCode(StatusView status) {
         return status.health() == StatusView.Health.ERROR ? ExitCode.UNHEALTHY : ExitCode.OK;
     }
 

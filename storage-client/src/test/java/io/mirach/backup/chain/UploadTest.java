@@ -68,9 +68,9 @@ class UploadTest {
         Upload.Order order =
                 new Upload.Order(
                         backup, 1, source.snapshots.get(1L), Optional.empty(), Set.of(), Set.of());
-        try (Pipeline pipeline = Source.PACE.pipeline();
-                PieceWriter writer =
-                        new PieceWriter(source.chain, Source.PACE, pipeline, order, 0)) {
+        Pace.Share memory = Source.PACE.share(store);
+        try (Pipeline pipeline = memory.pipeline();
+                PieceWriter writer = new PieceWriter(source.chain, memory, pipeline, order, 0)) {
             for (long block = 3; block < 43; block++) {
                 writer.zeroes(block * Block.BYTES, Block.BYTES);
                 writer.send();
@@ -78,8 +78,8 @@ class UploadTest {
             pipeline.finish();
             List<Piece> pieces = writer.piece().stream().toList();
             Runs covered =
-                    new OlderPieces(source.chain, Source.PACE, order, 0)
-                            .covered(pieces)
+                    new OlderPieces(source.chain, memory, order, 0)
+                            .covered(pieces, writer)
                             .orElseThrow();
             assertThat(covered.next()).isEqualTo(new BlockRange(3, 40));
             assertThat(covered.next()).isNull();
@@ -150,7 +150,7 @@ class UploadTest {
 
     @Test
     void sixteenJobsHaveAtMostFourPartsUnderWay() throws InterruptedException, ExecutionException {
-        Semaphore underWay = new Semaphore(Pace.PARTS);
+        Semaphore underWay = new Semaphore(4);
         store.beforeRequest =
                 request -> {
                     if (request.contains("/data/")) {
@@ -177,7 +177,7 @@ class UploadTest {
         AtomicInteger hanging = new AtomicInteger();
         store.beforeRequest =
                 request -> {
-                    if (hanging.incrementAndGet() == Pace.PARTS - 1) {
+                    if (hanging.incrementAndGet() == Pace.PARTS_PER_JOB) {
                         job.interrupt();
                     }
                     Blocking.call(new SynchronousQueue<>()::take);

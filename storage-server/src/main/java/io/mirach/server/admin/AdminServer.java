@@ -1,15 +1,15 @@
 package io.mirach.server.admin;
 
-import io.mirach.admin.ClusterView;
-import io.mirach.server.admin.health.RollCall;
 import io.javalin.Javalin;
 import io.javalin.config.JavalinConfig;
 import io.javalin.http.Context;
+import io.mirach.admin.ClusterView;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.WebPageGuard;
 import io.mirach.server.admin.console.ConsoleFiles;
 import io.mirach.server.admin.console.LoginLinks;
+import io.mirach.server.admin.health.RollCall;
 import io.mirach.server.admin.http.ApiCallers;
 import io.mirach.server.admin.http.ApiConnectors;
 import io.mirach.server.admin.http.ErrorAnswers;
@@ -39,10 +39,15 @@ public final class AdminServer implements AutoCloseable {
 
     /** A node's place in a cluster, once it has one. */
     public record Membership(
-            ClusterAdmin admin, LeaderForwarding forwarding, ClusterRecovery recovery, RollCall rollCall) {
-/** The cluster as this node sees it now. */
-ClusterView clusterFor(Context request) { return rollCall.correct(admin.cluster(), ApiCallers.of(request)); }
-}
+            ClusterAdmin admin,
+            LeaderForwarding forwarding,
+            ClusterRecovery recovery,
+            RollCall rollCall) {
+        /** The cluster as this node sees it now. */
+        ClusterView clusterFor(Context request) {
+            return rollCall.correct(admin.cluster(), ApiCallers.of(request));
+        }
+    }
 
     /**
      * @param socket of a node that has a state-dir

@@ -1,8 +1,8 @@
 package io.mirach.server.admin;
 
-import io.javalin.http.Context;
 import static io.mirach.server.admin.http.HttpMessages.body;
 
+import io.javalin.http.Context;
 import io.mirach.admin.ClusterView;
 import io.mirach.admin.InitRequest;
 import io.mirach.admin.NodeInitRequest;

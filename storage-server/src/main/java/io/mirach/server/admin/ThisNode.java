@@ -60,9 +60,20 @@ record ThisNode(
         }
     }
 
-private static void forward(AdminServer.Membership member, Context request) {
-try { member.forwarding().pass(request); } catch (MirachException e) {
-if (e.code() != ErrorCode.NOT_READY) { throw e; }
-throw member.clusterFor(request).outage().map(outage -> new MirachException(e.code(), outage.detail(), e).withRemedy(outage.remedy())).orElse(e);
-}}
+    private static void forward(AdminServer.Membership member, Context request) {
+        try {
+            member.forwarding().pass(request);
+        } catch (MirachException e) {
+            if (e.code() != ErrorCode.NOT_READY) {
+                throw e;
+            }
+            throw member.clusterFor(request)
+                    .outage()
+                    .map(
+                            outage ->
+                                    new MirachException(e.code(), outage.detail(), e)
+                                            .withRemedy(outage.remedy()))
+                    .orElse(e);
+        }
+    }
 }

@@ -78,6 +78,24 @@ public record BackupPlan(Backups backups, ClusterImage image, AgreedTime time, R
         return new JobId(subject, lane + " " + store, 0);
     }
 
+    /** Empty for a question about a key. */
+    static String storeOf(JobId job) {
+        return job.lane().substring(job.lane().indexOf(' ') + 1);
+    }
+
+    static String storeOf(BackupJob question) {
+        if (question instanceof BackupJob.TryStore store) {
+            return store.name();
+        }
+        if (question instanceof BackupJob.ListChains list) {
+            return list.store().name();
+        }
+        if (question instanceof BackupJob.ListBackups list) {
+            return list.store().name();
+        }
+        return question instanceof BackupJob.Find find ? find.store().name() : "";
+    }
+
     public static String subjectOf(Schedule schedule) {
         return "schedule/" + schedule.id();
     }

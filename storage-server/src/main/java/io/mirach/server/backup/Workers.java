@@ -33,7 +33,11 @@ public final class Workers {
     private static final long FIRST_RETRY_MS = 1_000;
     private static final long LAST_RETRY_MS = 60_000;
     private static final long REMEMBER_MS = 3_600_000;
-    private static final int MAX_QUESTIONS = 64;
+    // More than the HTTP server lets wait, which shares its places among callers.
+    private static final int MAX_QUESTIONS = 1024;
+
+    /** Of one worker. Each has a thread and a manifest, so stores' lanes must not add up freely. */
+    static final int MAX_JOBS = 48;
 
     private record Heard(long atMs, Map<JobId, JobProgress> running) {}
 
@@ -181,7 +185,8 @@ public final class Workers {
                                                                 BackupPlan.Due.of(
                                                                         each.subject(),
                                                                         BackupPlan.Lane.QUESTION,
-                                                                        "",
+                                                                        BackupPlan.storeOf(
+                                                                                question),
                                                                         () -> question))));
         all.sort(Comparator.comparingLong(this::dueSinceMs));
         Set<String> busy = new HashSet<>();
@@ -192,8 +197,7 @@ public final class Workers {
                                         .keySet()
                                         .forEach(
                                                 job -> busy.add(BackupPlan.turnOf(job.subject()))));
-        Map<String, Integer> lanes = new HashMap<>();
-        own.running().keySet().forEach(job -> lanes.merge(job.lane(), 1, Integer::sum));
+        List<JobId> admitted = new ArrayList<>(own.running().keySet());
         List<BackupPlan.Due> picked = new ArrayList<>();
         long nowMs = monotonicMs.getAsLong();
         for (BackupPlan.Due due : all) {
@@ -205,11 +209,11 @@ public final class Workers {
                                     .isPresent();
             if (unheard
                     || dueSinceMs(due) > nowMs
-                    || lanes.getOrDefault(id.lane(), 0) >= due.width()
+                    || !fits(due, admitted)
                     || !busy.add(BackupPlan.turnOf(id.subject()))) {
                 continue;
             }
-            lanes.merge(id.lane(), 1, Integer::sum);
+            admitted.add(id);
             if (ready.test(due)) {
                 picked.add(due);
                 own.running().put(id, new JobProgress(worker, 0, 0, Optional.empty()));
@@ -217,6 +221,15 @@ public final class Workers {
             }
         }
         return picked;
+    }
+
+    /** A store may have half of the jobs that other stores leave. */
+    private static boolean fits(BackupPlan.Due due, List<JobId> admitted) {
+        String lane = due.id().lane();
+        String store = BackupPlan.storeOf(due.id());
+        return admitted.stream().filter(job -> job.lane().equals(lane)).count() < due.width()
+                && admitted.stream().map(BackupPlan::storeOf).filter(store::equals).count()
+                        < MAX_JOBS - admitted.size();
     }
 
     private long dueSinceMs(BackupPlan.Due due) {

@@ -1,6 +1,5 @@
 package io.mirach.server.node;
 
-import io.mirach.server.admin.health.RollCall;
 import io.mirach.admin.ClusterView;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.client.transport.Pulse;
@@ -17,6 +16,7 @@ import io.mirach.raft.RaftGroupMembers;
 import io.mirach.raft.RaftHost;
 import io.mirach.server.admin.AdminServer;
 import io.mirach.server.admin.ClusterAdmin;
+import io.mirach.server.admin.health.RollCall;
 import io.mirach.server.admin.http.LeaderForwarding;
 import io.mirach.server.cluster.ClusterMap;
 import io.mirach.server.cluster.HeartbeatReply;
@@ -77,7 +77,7 @@ public final class ClusterMember implements AutoCloseable {
     private final NodeRecovery recovery;
     private final ClusterAdmin admin;
     private final LeaderForwarding forwarding;
-private final RollCall rollCall;
+    private final RollCall rollCall;
 
     /**
      * @param opened what has to be closed, the newest first; filled even if this fails
@@ -127,8 +127,13 @@ private final RollCall rollCall;
                 new Heartbeats(identity, hosted, keeper, replicas.backfills(), meta, map::topology);
         this.recovery = new NodeRecovery(identity, links, hosted, meta, watch, threads.node);
         this.admin = metaServices.admin(heartbeats::lastAnswer);
-        this.rollCall = new RollCall(config.name(), heartbeats::unansweredMs, links.connections()::request, () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
-this.forwarding =
+        this.rollCall =
+                new RollCall(
+                        config.name(),
+                        heartbeats::unansweredMs,
+                        links.connections()::request,
+                        () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
+        this.forwarding =
                 new LeaderForwarding(
                         config.name(),
                         heartbeats::leaderHttpAddress,

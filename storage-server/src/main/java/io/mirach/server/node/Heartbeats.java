@@ -1,6 +1,5 @@
 package io.mirach.server.node;
 
-import java.util.OptionalLong;
 import io.mirach.client.transport.Pulse;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
@@ -17,6 +16,7 @@ import io.mirach.server.telemetry.ClusterWatch;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -84,12 +84,18 @@ final class Heartbeats {
     }
 
     /** The age of the last answer, or -1 if there was none. Empty unless {@link #isUnanswered}. */
-OptionalLong unansweredMs() {
-long ageMs = lastAnswer.map(last -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - last.atNanos())).orElse(-1L);
-return isUnanswered() ? OptionalLong.of(ageMs) : OptionalLong.empty();
-}
+    OptionalLong unansweredMs() {
+        long ageMs =
+                lastAnswer
+                        .map(
+                                last ->
+                                        TimeUnit.NANOSECONDS.toMillis(
+                                                System.nanoTime() - last.atNanos()))
+                        .orElse(-1L);
+        return isUnanswered() ? OptionalLong.of(ageMs) : OptionalLong.empty();
+    }
 
-private Optional<HeartbeatReply> currentAnswer() {
+    private Optional<HeartbeatReply> currentAnswer() {
         long staleNanos =
                 TimeUnit.MILLISECONDS.toNanos(
                         HeartbeatTimes.quietMs(map.get().nodes().size()) + LATE_ANSWER_MS);

@@ -1,6 +1,5 @@
 package io.mirach.server.admin;
 
-import java.util.function.Supplier;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -28,6 +27,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -277,27 +277,41 @@ class RepeatedCallsIT {
     }
 
     @Test
-void aRetryIsAnsweredAfterARenameAndLeavesTheSuccessorAlone() {
-create("mate");
-String id = create("moved");
-String set = "POST snapshots {'snapshots': ['moved@set', 'mate@set']}";
-List<String> requests = List.of("POST volumes/moved/snapshots {'name': 's'}", set,
- "POST volumes/moved/clones {'name': 'moved-clone', 'snapshot': 's'}",
- "POST volumes/moved/snapshots/s/rollback {}",
- "DELETE volumes/moved/hosts/nqn.2014-08.org.example:host",
- "POST volumes/moved/rename {'name': 'moved-away'}");
-Supplier<List<String>> tags = () -> requests.stream().map(line -> call(line.startsWith("DELETE") ? 204 : 200, line, IdempotencyKey.HEADER, line)).toList();
-List<String> first = tags.get();
+    void aRetryIsAnsweredAfterARenameAndLeavesTheSuccessorAlone() {
+        create("mate");
+        String id = create("moved");
+        String set = "POST snapshots {'snapshots': ['moved@set', 'mate@set']}";
+        List<String> requests =
+                List.of(
+                        "POST volumes/moved/snapshots {'name': 's'}",
+                        set,
+                        "POST volumes/moved/clones {'name': 'moved-clone', 'snapshot': 's'}",
+                        "POST volumes/moved/snapshots/s/rollback {}",
+                        "DELETE volumes/moved/hosts/nqn.2014-08.org.example:host",
+                        "POST volumes/moved/rename {'name': 'moved-away'}");
+        Supplier<List<String>> tags =
+                () ->
+                        requests.stream()
+                                .map(
+                                        line ->
+                                                call(
+                                                        line.startsWith("DELETE") ? 204 : 200,
+                                                        line,
+                                                        IdempotencyKey.HEADER,
+                                                        line))
+                                .toList();
+        List<String> first = tags.get();
 
-assertThat(tags.get()).isEqualTo(first);
-create("moved");
-assertThat(tags.get()).isEqualTo(first);
-call(200, requests.get(0), IdempotencyKey.HEADER, requests.get(0), IfMatch.HEADER, id);
-assertThat(new ApiCalls(cluster).call(200, set, IdempotencyKey.HEADER, set).body()).containsSubsequence("moved-away", "mate");
-assertThat(cluster.admin().volume("moved").snapshots()).isZero();
-}
+        assertThat(tags.get()).isEqualTo(first);
+        create("moved");
+        assertThat(tags.get()).isEqualTo(first);
+        call(200, requests.get(0), IdempotencyKey.HEADER, requests.get(0), IfMatch.HEADER, id);
+        assertThat(new ApiCalls(cluster).call(200, set, IdempotencyKey.HEADER, set).body())
+                .containsSubsequence("moved-away", "mate");
+        assertThat(cluster.admin().volume("moved").snapshots()).isZero();
+    }
 
-private static long firstLong(AttachedVolume volume) {
+    private static long firstLong(AttachedVolume volume) {
         ByteBuf read = volume.read(0, Long.BYTES).join();
         try {
             return read.readLong();
@@ -331,8 +345,8 @@ private static long firstLong(AttachedVolume volume) {
         atEveryNode(404, "HEAD volumes/nobody");
         atEveryNode(200, "GET volumes/judged", IfMatch.HEADER, "\"a,b\", " + tag);
         atEveryNode(304, "GET volumes/judged", IfMatch.NONE_HEADER, "*");
-atEveryNode(200, "GET volumes/judged", IfMatch.NONE_HEADER, tag);
-atEveryNode(200, "GET volumes/judged", IfMatch.NONE_HEADER, "\"x\", W/" + tag);
+        atEveryNode(200, "GET volumes/judged", IfMatch.NONE_HEADER, tag);
+        atEveryNode(200, "GET volumes/judged", IfMatch.NONE_HEADER, "\"x\", W/" + tag);
         atEveryNode(200, "GET volumes/judged", IfMatch.NONE_HEADER, "\"x\"");
         atEveryNode(412, "DELETE volumes/judged", IfMatch.HEADER, "W/" + tag);
         atEveryNode(412, "DELETE volumes/judged", IfMatch.NONE_HEADER, "*");

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class WorkersTest {
@@ -56,5 +57,28 @@ class WorkersTest {
         ask("one", poll);
         workers.ended("one", poll.id(), Optional.empty(), "");
         assertThat(next).isCompleted();
+    }
+
+    @Test
+    void theLanesOfManyStoresDoNotAddUp() {
+        BackupPlan.Due[] all =
+                IntStream.range(0, 200)
+                        .mapToObj(i -> due("schedule/" + i, BackupPlan.Lane.INCREMENT, "s" + i / 4))
+                        .toArray(BackupPlan.Due[]::new);
+        assertThat(ask("one", all)).hasSize(Workers.MAX_JOBS);
+    }
+
+    @Test
+    void questionsToAStalledStoreWaitAndDelayNoOtherStore() {
+        for (int i = 0; i <= 200; i++) {
+            var question =
+                    new BackupJob.TryStore(
+                            i < 200 ? "stalled" : "sound", "/store", Optional.empty());
+            assertThat(workers.ask(question, Optional.empty())).isNotDone();
+        }
+        assertThat(ask("one"))
+                .map(job -> BackupPlan.storeOf(job.id()))
+                .hasSize(5)
+                .contains("sound");
     }
 }

@@ -1,9 +1,5 @@
 package io.mirach.server.security;
 
-import java.net.http.HttpResponse;
-import java.net.http.HttpRequest;
-import java.net.http.HttpClient;
-import java.util.Map;
 import static io.mirach.server.security.ClosedCluster.codeOf;
 import static io.mirach.server.security.ClosedCluster.done;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -19,8 +15,12 @@ import io.mirach.model.Project;
 import io.mirach.model.trust.Role;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.tls.Credentials;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** Who may list, give and withdraw host orders. */
@@ -55,33 +55,49 @@ record HostOrderRights(ClosedCluster cluster) {
                 .containsExactly("nqn.a");
         owner.withdraw("green-db", "nqn.a");
         assertThat(viewer.all()).isEmpty();
-retriesSurviveARenameButNotAMoveToAnotherProject(); }
+        retriesSurviveARenameButNotAMoveToAnotherProject();
+    }
 
-private void retriesSurviveARenameButNotAMoveToAnotherProject() throws Exception {
-Credentials user = cluster.user(Role.PROJECT_USER, "gina", "green");
-Map<String, String> requests = Map.of("volumes/green-db/snapshots", "{'name': 's'}", "snapshots", "{'snapshots': ['green-db@set']}");
-Map<String, String> mapping = Map.of("volumes/green-db/hosts", "{'host': 'nqn.a', 'gateways': ['green-host']}");
-post(user, requests, 200);
-post(user, mapping, 200);
-new HostClient(cluster.admin()).withdraw("green-db", "nqn.a");
-post(user, Map.of("volumes/green-db/rename", "{'name': 'green-renamed'}"), 200);
-post(user, requests, 200);
-// The key is found, and its mapping has ended.
-post(user, mapping, 409);
-post(cluster.user(Role.OPERATOR, "gwen"), Map.of("volumes/green-renamed/settings", "{'labels': {'project': 'grey'}}"), 200);
-post(user, requests, 404);
-post(user, mapping, 404);
-}
+    private void retriesSurviveARenameButNotAMoveToAnotherProject() throws Exception {
+        Credentials user = cluster.user(Role.PROJECT_USER, "gina", "green");
+        Map<String, String> requests =
+                Map.of(
+                        "volumes/green-db/snapshots",
+                        "{'name': 's'}",
+                        "snapshots",
+                        "{'snapshots': ['green-db@set']}");
+        Map<String, String> mapping =
+                Map.of("volumes/green-db/hosts", "{'host': 'nqn.a', 'gateways': ['green-host']}");
+        post(user, requests, 200);
+        post(user, mapping, 200);
+        new HostClient(cluster.admin()).withdraw("green-db", "nqn.a");
+        post(user, Map.of("volumes/green-db/rename", "{'name': 'green-renamed'}"), 200);
+        post(user, requests, 200);
+        // The key is found, and its mapping has ended.
+        post(user, mapping, 409);
+        post(
+                cluster.user(Role.OPERATOR, "gwen"),
+                Map.of("volumes/green-renamed/settings", "{'labels': {'project': 'grey'}}"),
+                200);
+        post(user, requests, 404);
+        post(user, mapping, 404);
+    }
 
-/** Each path is its request's Idempotency-Key. */
-private void post(Credentials user, Map<String, String> bodies, int status) throws Exception {
-HttpClient http = user.newHttpClient().build();
-for (var each : bodies.entrySet()) {
-HttpRequest request = user.request(cluster.admin().endpoints().get(0), "/v1/" + each.getKey()).header("Idempotency-Key", each.getKey()).POST(HttpRequest.BodyPublishers.ofString(each.getValue().replace('\'', '"'))).build();
-var answer = http.send(request, HttpResponse.BodyHandlers.ofString());
-assertThat(answer.statusCode()).as("%s: %s", each, answer.body()).isEqualTo(status);
-}
-}
+    /** Each path is its request's Idempotency-Key. */
+    private void post(Credentials user, Map<String, String> bodies, int status) throws Exception {
+        HttpClient http = user.newHttpClient().build();
+        for (var each : bodies.entrySet()) {
+            HttpRequest request =
+                    user.request(cluster.admin().endpoints().get(0), "/v1/" + each.getKey())
+                            .header("Idempotency-Key", each.getKey())
+                            .POST(
+                                    HttpRequest.BodyPublishers.ofString(
+                                            each.getValue().replace('\'', '"')))
+                            .build();
+            var answer = http.send(request, HttpResponse.BodyHandlers.ofString());
+            assertThat(answer.statusCode()).as("%s: %s", each, answer.body()).isEqualTo(status);
+        }
+    }
 
     /** Makes the project too. */
     private Credentials nvmeGateway(String project) throws Exception {

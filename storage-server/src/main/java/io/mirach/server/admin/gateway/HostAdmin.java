@@ -1,12 +1,12 @@
 package io.mirach.server.admin.gateway;
 
-import io.mirach.model.Volume;
 import io.mirach.admin.HostOrderRequest;
 import io.mirach.admin.HostOrderView;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.HostOrder;
+import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
@@ -65,12 +65,13 @@ public record HostAdmin(
             HostOrderRequest request,
             Optional<String> revision,
             Duration patience,
-            Optional<IdempotencyKey> key) { String host = request.host();
-VolumeId volume = creations.changeOnce(key, () -> mapping(named, request, revision));
-ClusterImage ordered = leader.image();
-if (ordered.volumes().find(volume).filter(Volume::exists).isEmpty()) {
-throw new MirachException(ErrorCode.NO_SUCH_VOLUME, "the volume was deleted meanwhile");
-}
+            Optional<IdempotencyKey> key) {
+        String host = request.host();
+        VolumeId volume = creations.changeOnce(key, () -> mapping(named, request, revision));
+        ClusterImage ordered = leader.image();
+        if (ordered.volumes().find(volume).filter(Volume::exists).isEmpty()) {
+            throw new MirachException(ErrorCode.NO_SUCH_VOLUME, "the volume was deleted meanwhile");
+        }
         if (!patience.isZero()) {
             ordered =
                     leader.settled(
@@ -88,21 +89,39 @@ throw new MirachException(ErrorCode.NO_SUCH_VOLUME, "the volume was deleted mean
                                         ErrorCode.CONFLICT, "the order was withdrawn meanwhile"));
     }
 
-    private AboutVolume mapping(NamedVolume named, HostOrderRequest request, Optional<String> revision) {
-ClusterImage image = leader.readyImage();
-Volume volume = named.in(image);
-leader.requireLevel(ClusterLevel.HOST_ORDERS, "a host order");
-List<String> gateways = request.gateways().isEmpty() ? List.of(onlyGateway(image, volume)) : request.gateways();
-return new AboutVolume(volume.id(), new HostCommand.Order(volume.id(), request.host(), request.mode(), gateways, request.addresses(), UUID.randomUUID(), request.force(), service.expired(volume.id())), revision);
-}
+    private AboutVolume mapping(
+            NamedVolume named, HostOrderRequest request, Optional<String> revision) {
+        ClusterImage image = leader.readyImage();
+        Volume volume = named.in(image);
+        leader.requireLevel(ClusterLevel.HOST_ORDERS, "a host order");
+        List<String> gateways =
+                request.gateways().isEmpty()
+                        ? List.of(onlyGateway(image, volume))
+                        : request.gateways();
+        return new AboutVolume(
+                volume.id(),
+                new HostCommand.Order(
+                        volume.id(),
+                        request.host(),
+                        request.mode(),
+                        gateways,
+                        request.addresses(),
+                        UUID.randomUUID(),
+                        request.force(),
+                        service.expired(volume.id())),
+                revision);
+    }
 
-private String onlyGateway(ClusterImage image, Volume volume) {
-try { return gatewayAdmin.only(image, volume); } catch (InterruptedException e) {
-Thread.currentThread().interrupt();
-throw new MirachException(ErrorCode.SHUTTING_DOWN, "this node is stopping", e);
-}}
+    private String onlyGateway(ClusterImage image, Volume volume) {
+        try {
+            return gatewayAdmin.only(image, volume);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new MirachException(ErrorCode.SHUTTING_DOWN, "this node is stopping", e);
+        }
+    }
 
-/** A second gateway attaches only when the host's I/O comes: there is nothing to wait for. */
+    /** A second gateway attaches only when the host's I/O comes: there is nothing to wait for. */
     private boolean isDecided(VolumeAccess access, String host) {
         Optional<HostOrder> order = access.orderOf(host);
         if (order.isEmpty()
@@ -128,17 +147,21 @@ throw new MirachException(ErrorCode.SHUTTING_DOWN, "this node is stopping", e);
             throw new MirachException(ErrorCode.INVALID_ARGUMENT, e.getMessage(), e);
         }
         leader.awaitReady();
-if (leader.level().inForce() < ClusterLevel.HOST_ORDERS) {
-// No host is mapped at such a level, but the volume must exist.
-named.in(leader.image());
-return;
-}
-// Logged also if there is no order: one may be on its way, and the new revision stops it.
-VolumeId volume = creations.changeOnce(key, () -> {
-VolumeId id = named.in(leader.readyImage()).id();
-return new AboutVolume(id, new HostCommand.Withdraw(id, host), revision);
-});
-ClusterImage fenced =
+        if (leader.level().inForce() < ClusterLevel.HOST_ORDERS) {
+            // No host is mapped at such a level, but the volume must exist.
+            named.in(leader.image());
+            return;
+        }
+        // Logged also if there is no order: one may be on its way, and the new revision stops it.
+        VolumeId volume =
+                creations.changeOnce(
+                        key,
+                        () -> {
+                            VolumeId id = named.in(leader.readyImage()).id();
+                            return new AboutVolume(
+                                    id, new HostCommand.Withdraw(id, host), revision);
+                        });
+        ClusterImage fenced =
                 leader.settled(
                         now -> isFenced(now.accessTo(volume), host),
                         AccessAdmin.FENCE_TIMEOUT.toMillis());

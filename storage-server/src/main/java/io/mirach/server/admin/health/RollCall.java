@@ -26,99 +26,181 @@ import java.util.stream.Collectors;
  * pings, so retries during an outage add no load. Blocks for up to two seconds. Thread-safe.
  */
 public final class RollCall {
-// With the search for a leader before it, this stays below the CLI's timeout for a read.
-private static final Duration TIMEOUT = Duration.ofSeconds(2);
-private static final long VALID_MS = 1000;
-private static final int NODES_NAMED = 10;
+    // With the search for a leader before it, this stays below the CLI's timeout for a read.
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+    private static final long VALID_MS = 1000;
+    private static final int NODES_NAMED = 10;
 
-private record Round(Set<String> answering, long endedMs) {}
+    private record Round(Set<String> answering, long endedMs) {}
 
-private final String self;
-private final Supplier<OptionalLong> leaderSilentMs;
-private final StoredBytesSurvey.Channel channel;
-private final LongSupplier monotonicMs;
-private final Map<String, Long> answeredAtMs = new ConcurrentHashMap<>();
-// Guarded by this.
-private Optional<CompletableFuture<Round>> round = Optional.empty();
+    private final String self;
+    private final Supplier<OptionalLong> leaderSilentMs;
+    private final StoredBytesSurvey.Channel channel;
+    private final LongSupplier monotonicMs;
+    private final Map<String, Long> answeredAtMs = new ConcurrentHashMap<>();
+    // Guarded by this.
+    private Optional<CompletableFuture<Round>> round = Optional.empty();
 
-/**
- * @param leaderSilentMs as {@link OutageView#ageMs}; empty while a meta leader answers
- */
-public RollCall(String self, Supplier<OptionalLong> leaderSilentMs, StoredBytesSurvey.Channel channel, LongSupplier monotonicMs) {
-this.self = self; this.leaderSilentMs = leaderSilentMs; this.channel = channel; this.monotonicMs = monotonicMs;
-}
+    /**
+     * @param leaderSilentMs as {@link OutageView#ageMs}; empty while a meta leader answers
+     */
+    public RollCall(
+            String self,
+            Supplier<OptionalLong> leaderSilentMs,
+            StoredBytesSurvey.Channel channel,
+            LongSupplier monotonicMs) {
+        this.self = self;
+        this.leaderSilentMs = leaderSilentMs;
+        this.channel = channel;
+        this.monotonicMs = monotonicMs;
+    }
 
-/** Returns what the meta leader last told this node, corrected if there is an outage. */
-public ClusterView correct(ClusterView told, Caller caller) {
-OptionalLong silentMs = leaderSilentMs.get();
-if (silentMs.isEmpty()) { return told; }
-long ageMs = silentMs.getAsLong();
-Set<String> answering = currentRound(told.nodes()).join().answering();
-List<NodeSummary> nodes = told.nodes().stream().map(node -> corrected(node, answering.contains(node.name()), ageMs)).toList();
-List<NodeSummary> missing = in(NodeSummary.State.DOWN, nodes).stream().filter(node -> told.metaNodes().contains(node.name())).toList();
-int members = told.metaNodes().size();
-boolean quorum = missing.isEmpty() || 2 * missing.size() < members;
-OutageView outage;
-if (!caller.may(Permission.OBSERVE)) {
-outage = new OutageView(ageMs, "the meta group has no leader", "retry later; if it lasts, tell the cluster's operators");
-} else if (quorum) {
-outage = new OutageView(ageMs, "the meta group has no leader, although a quorum of its nodes answers" + findings(nodes, ageMs),
-"retry in a few seconds; if it lasts, check the logs and disks of " + String.join(", ", told.metaNodes()) + ", and see docs/recovery.md");
-} else {
-outage = new OutageView(ageMs, "the meta group has no leader and no quorum: %s reaches %d of its %d members, and needs %d".formatted(self, members - missing.size(), members, members / 2 + 1) + findings(nodes, ageMs), bringBack(missing));
-}
-return new ClusterView(told.clusterId(), told.initialised(), told.metaLeader().filter(leader -> quorum && answering.contains(leader)), told.mapVersion(), told.metaNodes(), nodes, Optional.of(outage));
-}
+    /** Returns what the meta leader last told this node, corrected if there is an outage. */
+    public ClusterView correct(ClusterView told, Caller caller) {
+        OptionalLong silentMs = leaderSilentMs.get();
+        if (silentMs.isEmpty()) {
+            return told;
+        }
+        long ageMs = silentMs.getAsLong();
+        Set<String> answering = currentRound(told.nodes()).join().answering();
+        List<NodeSummary> nodes =
+                told.nodes().stream()
+                        .map(node -> corrected(node, answering.contains(node.name()), ageMs))
+                        .toList();
+        List<NodeSummary> missing =
+                in(NodeSummary.State.DOWN, nodes).stream()
+                        .filter(node -> told.metaNodes().contains(node.name()))
+                        .toList();
+        int members = told.metaNodes().size();
+        boolean quorum = missing.isEmpty() || 2 * missing.size() < members;
+        OutageView outage;
+        if (!caller.may(Permission.OBSERVE)) {
+            outage =
+                    new OutageView(
+                            ageMs,
+                            "the meta group has no leader",
+                            "retry later; if it lasts, tell the cluster's operators");
+        } else if (quorum) {
+            outage =
+                    new OutageView(
+                            ageMs,
+                            "the meta group has no leader, although a quorum of its nodes answers"
+                                    + findings(nodes, ageMs),
+                            "retry in a few seconds; if it lasts, check the logs and disks of "
+                                    + String.join(", ", told.metaNodes())
+                                    + ", and see docs/recovery.md");
+        } else {
+            outage =
+                    new OutageView(
+                            ageMs,
+                            "the meta group has no leader and no quorum: %s reaches %d of its %d members, and needs %d"
+                                            .formatted(
+                                                    self,
+                                                    members - missing.size(),
+                                                    members,
+                                                    members / 2 + 1)
+                                    + findings(nodes, ageMs),
+                            bringBack(missing));
+        }
+        return new ClusterView(
+                told.clusterId(),
+                told.initialised(),
+                told.metaLeader().filter(leader -> quorum && answering.contains(leader)),
+                told.mapVersion(),
+                told.metaNodes(),
+                nodes,
+                Optional.of(outage));
+    }
 
-private synchronized CompletableFuture<Round> currentRound(List<NodeSummary> nodes) {
-round = round.filter(last -> !last.isDone() || monotonicMs.getAsLong() - last.join().endedMs() < VALID_MS).or(() -> Optional.of(ping(nodes)));
-return round.orElseThrow();
-}
+    private synchronized CompletableFuture<Round> currentRound(List<NodeSummary> nodes) {
+        round =
+                round.filter(
+                                last ->
+                                        !last.isDone()
+                                                || monotonicMs.getAsLong() - last.join().endedMs()
+                                                        < VALID_MS)
+                        .or(() -> Optional.of(ping(nodes)));
+        return round.orElseThrow();
+    }
 
-private CompletableFuture<Round> ping(List<NodeSummary> nodes) {
-Set<String> answering = ConcurrentHashMap.newKeySet();
-answering.add(self);
-answeredAtMs.put(self, monotonicMs.getAsLong());
-return CompletableFuture.allOf(nodes.stream().filter(node -> !node.name().equals(self)).map(node -> ping(node, answering)).toArray(CompletableFuture[]::new))
-.orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-.handle((all, notAll) -> new Round(Set.copyOf(answering), monotonicMs.getAsLong()));
-}
+    private CompletableFuture<Round> ping(List<NodeSummary> nodes) {
+        Set<String> answering = ConcurrentHashMap.newKeySet();
+        answering.add(self);
+        answeredAtMs.put(self, monotonicMs.getAsLong());
+        return CompletableFuture.allOf(
+                        nodes.stream()
+                                .filter(node -> !node.name().equals(self))
+                                .map(node -> ping(node, answering))
+                                .toArray(CompletableFuture[]::new))
+                .orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                .handle((all, notAll) -> new Round(Set.copyOf(answering), monotonicMs.getAsLong()));
+    }
 
-private CompletableFuture<?> ping(NodeSummary node, Set<String> answering) {
-return channel.request(node.nativeAddress(), Opcode.PING, Unpooled.EMPTY_BUFFER, TIMEOUT).thenAccept(body -> {
-body.release();
-answeredAtMs.put(node.name(), monotonicMs.getAsLong());
-answering.add(node.name());
-});
-}
+    private CompletableFuture<?> ping(NodeSummary node, Set<String> answering) {
+        return channel.request(node.nativeAddress(), Opcode.PING, Unpooled.EMPTY_BUFFER, TIMEOUT)
+                .thenAccept(
+                        body -> {
+                            body.release();
+                            answeredAtMs.put(node.name(), monotonicMs.getAsLong());
+                            answering.add(node.name());
+                        });
+    }
 
-private NodeSummary corrected(NodeSummary node, boolean answers, long ageMs) {
-long seenMs = node.lastSeenMs() < 0 || ageMs < 0 ? -1 : node.lastSeenMs() + ageMs;
-Long atMs = answeredAtMs.get(node.name());
-if (atMs != null) {
-long pingedMs = monotonicMs.getAsLong() - atMs;
-seenMs = seenMs < 0 ? pingedMs : Math.min(seenMs, pingedMs);
-}
-return new NodeSummary(node.name(), node.nativeAddress(), node.httpAddress(), node.zone(), node.rack(), node.labels(), answers ? NodeSummary.State.UP : NodeSummary.State.DOWN, seenMs, node.dataDirs(), node.duty(), node.maintenanceLeftMs(), node.replicas());
-}
+    private NodeSummary corrected(NodeSummary node, boolean answers, long ageMs) {
+        long seenMs = node.lastSeenMs() < 0 || ageMs < 0 ? -1 : node.lastSeenMs() + ageMs;
+        Long atMs = answeredAtMs.get(node.name());
+        if (atMs != null) {
+            long pingedMs = monotonicMs.getAsLong() - atMs;
+            seenMs = seenMs < 0 ? pingedMs : Math.min(seenMs, pingedMs);
+        }
+        return new NodeSummary(
+                node.name(),
+                node.nativeAddress(),
+                node.httpAddress(),
+                node.zone(),
+                node.rack(),
+                node.labels(),
+                answers ? NodeSummary.State.UP : NodeSummary.State.DOWN,
+                seenMs,
+                node.dataDirs(),
+                node.duty(),
+                node.maintenanceLeftMs(),
+                node.replicas());
+    }
 
-private String findings(List<NodeSummary> nodes, long ageMs) {
-List<NodeSummary> silent = in(NodeSummary.State.DOWN, nodes);
-return ". Answering: " + names(in(NodeSummary.State.UP, nodes)) + (silent.isEmpty() ? "" : ". Not answering: " + names(silent))
-+ (ageMs < 0 ? ". No leader has answered since " + self + " started" : ". A leader last answered " + ClockHealth.span(ageMs) + " ago");
-}
+    private String findings(List<NodeSummary> nodes, long ageMs) {
+        List<NodeSummary> silent = in(NodeSummary.State.DOWN, nodes);
+        return ". Answering: "
+                + names(in(NodeSummary.State.UP, nodes))
+                + (silent.isEmpty() ? "" : ". Not answering: " + names(silent))
+                + (ageMs < 0
+                        ? ". No leader has answered since " + self + " started"
+                        : ". A leader last answered " + ClockHealth.span(ageMs) + " ago");
+    }
 
-/** This node may be the one that is cut off, and a recovery would then lose data needlessly. */
-private String bringBack(List<NodeSummary> missing) {
-return "bring back " + names(missing) + ". If they are running, ask one of them, and check their network to " + self
-+ ". Only if they are lost permanently, see docs/recovery.md. To start " + missing.get(0).name() + ": " + HealthReport.startCommand(missing.get(0));
-}
+    /** This node may be the one that is cut off, and a recovery would then lose data needlessly. */
+    private String bringBack(List<NodeSummary> missing) {
+        return "bring back "
+                + names(missing)
+                + ". If they are running, ask one of them, and check their network to "
+                + self
+                + ". Only if they are lost permanently, see docs/recovery.md. To start "
+                + missing.get(0).name()
+                + ": "
+                + HealthReport.startCommand(missing.get(0));
+    }
 
-private static List<NodeSummary> in(NodeSummary.State state, List<NodeSummary> nodes) {
-return nodes.stream().filter(node -> node.state() == state).toList();
-}
+    private static List<NodeSummary> in(NodeSummary.State state, List<NodeSummary> nodes) {
+        return nodes.stream().filter(node -> node.state() == state).toList();
+    }
 
-private static String names(List<NodeSummary> nodes) {
-return nodes.stream().limit(NODES_NAMED).map(NodeSummary::name).collect(Collectors.joining(", ")) + (nodes.size() > NODES_NAMED ? " and " + (nodes.size() - NODES_NAMED) + " more" : "");
-}
+    private static String names(List<NodeSummary> nodes) {
+        return nodes.stream()
+                        .limit(NODES_NAMED)
+                        .map(NodeSummary::name)
+                        .collect(Collectors.joining(", "))
+                + (nodes.size() > NODES_NAMED
+                        ? " and " + (nodes.size() - NODES_NAMED) + " more"
+                        : "");
+    }
 }

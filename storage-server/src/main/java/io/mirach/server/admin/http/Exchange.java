@@ -1,6 +1,5 @@
 package io.mirach.server.admin.http;
 
-import jakarta.servlet.http.HttpServletRequest;
 import io.javalin.http.ContentTooLargeResponse;
 import io.javalin.http.Context;
 import io.mirach.admin.Routes;
@@ -10,6 +9,7 @@ import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Shares;
 import jakarta.servlet.Filter;
 import jakarta.servlet.ServletRequest;
+import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -1,8 +1,5 @@
 package io.mirach.server.admin.http;
 
-import org.jspecify.annotations.Nullable;
-import jakarta.servlet.http.HttpServletRequestWrapper;
-import jakarta.servlet.http.HttpServletRequest;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import io.javalin.http.HttpStatus;
@@ -10,6 +7,8 @@ import io.mirach.admin.SnapshotView;
 import io.mirach.admin.VolumeView;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletRequestWrapper;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
@@ -18,6 +17,7 @@ import java.util.Set;
 import java.util.function.LongPredicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Guards a request against a successor of the same name. The entity tag of a volume or snapshot is
@@ -60,15 +60,20 @@ public record IfMatch(Set<Long> ids, LongPredicate excluded) {
                 .orElseGet(() -> new IfMatch(ids));
     }
 
-    /** Javalin answers 304 by itself if {@code getHeader} gives the answer's tag for If-None-Match, even after a change. {@link #header} still sees it. */
-static HttpServletRequest hiddenFromRouter(HttpServletRequest request) {
-return new HttpServletRequestWrapper(request) {
-@Override
-public @Nullable String getHeader(String name) { return NONE_HEADER.equalsIgnoreCase(name) ? null : super.getHeader(name); }
-};
-}
+    /**
+     * Javalin answers 304 by itself if {@code getHeader} gives the answer's tag for If-None-Match,
+     * even after a change. {@link #header} still sees it.
+     */
+    static HttpServletRequest hiddenFromRouter(HttpServletRequest request) {
+        return new HttpServletRequestWrapper(request) {
+            @Override
+            public @Nullable String getHeader(String name) {
+                return NONE_HEADER.equalsIgnoreCase(name) ? null : super.getHeader(name);
+            }
+        };
+    }
 
-/** All of its lines as one. */
+    /** All of its lines as one. */
     static Optional<String> header(Context request, String name) {
         List<String> lines = Collections.list(request.req().getHeaders(name));
         return lines.isEmpty() ? Optional.empty() : Optional.of(String.join(",", lines));
@@ -142,7 +147,7 @@ public @Nullable String getHeader(String name) { return NONE_HEADER.equalsIgnore
         // A volume keeps its tag when it changes, so no cache may go by it.
         request.header("Cache-Control", "no-store");
         if (header(request, NONE_HEADER).filter("*"::equals).isPresent()) {
-request.status(HttpStatus.NOT_MODIFIED);
+            request.status(HttpStatus.NOT_MODIFIED);
         }
     }
 

@@ -42,7 +42,10 @@ final class Parameters {
                             "The id that the volume or snapshot must have, in quotes."));
         }
         if (IfMatch.heedsNoneMatch(route)) {
-            all.add(header(IfMatch.NONE_HEADER, "An id that it must not have, in quotes, or `*`. A read ignores ids."));
+            all.add(
+                    header(
+                            IfMatch.NONE_HEADER,
+                            "An id that it must not have, in quotes, or `*`. A read ignores ids."));
         }
         return all;
     }

@@ -1,9 +1,5 @@
 package io.mirach.server.admin.volume;
 
-import java.util.stream.IntStream;
-import java.util.function.Function;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import io.mirach.admin.ChangesView;
 import io.mirach.admin.CreateSnapshotRequest;
 import io.mirach.admin.CreateSnapshotSetRequest;
@@ -40,10 +36,14 @@ import io.mirach.server.time.ClusterClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** The admin API's part about snapshots, on the meta leader. Blocks. Thread-safe. */
@@ -221,39 +221,72 @@ public final class SnapshotAdmin {
     public SnapshotView create(
             NamedVolume named, CreateSnapshotRequest request, Optional<IdempotencyKey> key) {
         String volumeName = named.name();
-Taken taken = take(key, image -> List.of(named.in(image).id()),
-  ids -> new SnapshotCommand.CreateSnapshot(ids.get(0), request.name(), clock.millis()));
-long snapshot = taken.made().id();
-Supplier<MirachException> gone = () -> creations.isSpent(taken.made())
-  ? goneSince(volumeName + "@" + request.name())
-  : creations.aborted(" of volume " + volumeName, "there is no snapshot '" + request.name() + "'");
-VolumeId id = taken.volumes().stream().findFirst().orElseThrow(gone);
-ClusterImage image = leader.settled(current -> !isBeingTaken(current, id, snapshot));
-Volume volume = image.volumes().find(id).filter(Volume::hasItsName)
-  .orElseThrow(() -> new MirachException(ErrorCode.NO_SUCH_VOLUME,
-     "volume " + volumeName + " was deleted while its snapshot was" + " being taken"));
-return volume.snapshot(snapshot).filter(Snapshot::visible).map(s -> view(image, volume, s)).orElseThrow(gone);
-}
+        Taken taken =
+                take(
+                        key,
+                        image -> List.of(named.in(image).id()),
+                        ids ->
+                                new SnapshotCommand.CreateSnapshot(
+                                        ids.get(0), request.name(), clock.millis()));
+        long snapshot = taken.made().id();
+        Supplier<MirachException> gone =
+                () ->
+                        creations.isSpent(taken.made())
+                                ? goneSince(volumeName + "@" + request.name())
+                                : creations.aborted(
+                                        " of volume " + volumeName,
+                                        "there is no snapshot '" + request.name() + "'");
+        VolumeId id = taken.volumes().stream().findFirst().orElseThrow(gone);
+        ClusterImage image = leader.settled(current -> !isBeingTaken(current, id, snapshot));
+        Volume volume =
+                image.volumes()
+                        .find(id)
+                        .filter(Volume::hasItsName)
+                        .orElseThrow(
+                                () ->
+                                        new MirachException(
+                                                ErrorCode.NO_SUCH_VOLUME,
+                                                "volume "
+                                                        + volumeName
+                                                        + " was deleted while its snapshot was"
+                                                        + " being taken"));
+        return volume.snapshot(snapshot)
+                .filter(Snapshot::visible)
+                .map(s -> view(image, volume, s))
+                .orElseThrow(gone);
+    }
 
-/** A snapshot or set, and those of its volumes that the caller may see. */
-private record Taken(Creations.Made made, List<VolumeId> volumes) {}
+    /** A snapshot or set, and those of its volumes that the caller may see. */
+    private record Taken(Creations.Made made, List<VolumeId> volumes) {}
 
-/** A retry finds the volumes by the snapshot's id, because their names may have changed. */
-private Taken take(Optional<IdempotencyKey> key, Function<ClusterImage, List<VolumeId>> byName, Function<List<VolumeId>, MetaCommand> command) {
-List<VolumeId> ids = new ArrayList<>();
-Creations.Made made = creations.once(key, Receipt.Kind.SNAPSHOT, log -> {
-  ids.addAll(byName.apply(leader.readyImage()));
-  return SealTurns.take(leader, ids, any -> log.apply(command.apply(ids)).id());
-});
-if (made.repeatedKey().isPresent()) {
-  for (Volume volume : leader.image().volumes().values()) {
-    if (volume.hasItsName() && volume.snapshots().stream().anyMatch(s -> s.set().orElse(s.id()) == made.id())) { ids.add(volume.id()); }
-  }
-}
-return new Taken(made, ids);
-}
+    /** A retry finds the volumes by the snapshot's id, because their names may have changed. */
+    private Taken take(
+            Optional<IdempotencyKey> key,
+            Function<ClusterImage, List<VolumeId>> byName,
+            Function<List<VolumeId>, MetaCommand> command) {
+        List<VolumeId> ids = new ArrayList<>();
+        Creations.Made made =
+                creations.once(
+                        key,
+                        Receipt.Kind.SNAPSHOT,
+                        log -> {
+                            ids.addAll(byName.apply(leader.readyImage()));
+                            return SealTurns.take(
+                                    leader, ids, any -> log.apply(command.apply(ids)).id());
+                        });
+        if (made.repeatedKey().isPresent()) {
+            for (Volume volume : leader.image().volumes().values()) {
+                if (volume.hasItsName()
+                        && volume.snapshots().stream()
+                                .anyMatch(s -> s.set().orElse(s.id()) == made.id())) {
+                    ids.add(volume.id());
+                }
+            }
+        }
+        return new Taken(made, ids);
+    }
 
-private static MirachException goneSince(String names) {
+    private static MirachException goneSince(String names) {
         return new MirachException(
                         ErrorCode.NO_SUCH_SNAPSHOT,
                         "what the first request under this Idempotency-Key made is gone: " + names)
@@ -267,13 +300,15 @@ private static MirachException goneSince(String names) {
     public List<SnapshotView> createSet(
             CreateSnapshotSetRequest request, Optional<IdempotencyKey> key) {
         List<SnapshotName> names = request.names();
-Taken begun = take(key, image -> idsOf(image, names), ids -> setOf(ids, names));
-Creations.Made made = begun.made();
-long set = made.id();
+        Taken begun = take(key, image -> idsOf(image, names), ids -> setOf(ids, names));
+        Creations.Made made = begun.made();
+        long set = made.id();
         ClusterImage image =
                 leader.settled(current -> current.volumesOfSetBeingTaken(set).isEmpty());
         List<SnapshotView> taken = new ArrayList<>();
-        for (VolumeId id : begun.volumes()) { image.volumes().find(id)
+        for (VolumeId id : begun.volumes()) {
+            image.volumes()
+                    .find(id)
                     .ifPresent(
                             volume ->
                                     ofSet(volume, set)
@@ -286,28 +321,44 @@ long set = made.id();
                     ? goneSince(String.join(", ", request.snapshots()))
                     : setAborted(request, late(set));
         }
-        return made.repeatedKey().isPresent() ? inOrderOf(names, taken) : taken; }
+        return made.repeatedKey().isPresent() ? inOrderOf(names, taken) : taken;
+    }
 
-private static List<VolumeId> idsOf(ClusterImage image, List<SnapshotName> names) {
-return names.stream().map(name -> ClusterService.requireVolume(image, name.volume()).id()).toList();
-}
+    private static List<VolumeId> idsOf(ClusterImage image, List<SnapshotName> names) {
+        return names.stream()
+                .map(name -> ClusterService.requireVolume(image, name.volume()).id())
+                .toList();
+    }
 
-private MetaCommand setOf(List<VolumeId> ids, List<SnapshotName> names) {
-return new SnapshotCommand.CreateSnapshotSet(IntStream.range(0, ids.size()).mapToObj(i -> new SnapshotCommand.NewSnapshot(ids.get(i), names.get(i).name())).toList(), clock.millis());
-}
+    private MetaCommand setOf(List<VolumeId> ids, List<SnapshotName> names) {
+        return new SnapshotCommand.CreateSnapshotSet(
+                IntStream.range(0, ids.size())
+                        .mapToObj(
+                                i ->
+                                        new SnapshotCommand.NewSnapshot(
+                                                ids.get(i), names.get(i).name()))
+                        .toList(),
+                clock.millis());
+    }
 
-/** Snapshots of renamed volumes fill the positions that the others leave. */
-private static List<SnapshotView> inOrderOf(List<SnapshotName> names, List<SnapshotView> all) {
-Map<SnapshotName, SnapshotView> left = new LinkedHashMap<>();
-all.forEach(view -> left.put(new SnapshotName(view.volume(), view.name()), view));
-List<SnapshotView> ordered = new ArrayList<>();
-for (SnapshotName name : names) {
- Stream<SnapshotName> renamed = left.keySet().stream().filter(now -> now.name().equals(name.name()) && !names.contains(now));
- Optional.of(name).filter(left::containsKey).or(renamed::findFirst).map(left::remove).ifPresent(ordered::add);
-}
-ordered.addAll(left.values());
-return ordered;
-}
+    /** Snapshots of renamed volumes fill the positions that the others leave. */
+    private static List<SnapshotView> inOrderOf(List<SnapshotName> names, List<SnapshotView> all) {
+        Map<SnapshotName, SnapshotView> left = new LinkedHashMap<>();
+        all.forEach(view -> left.put(new SnapshotName(view.volume(), view.name()), view));
+        List<SnapshotView> ordered = new ArrayList<>();
+        for (SnapshotName name : names) {
+            Stream<SnapshotName> renamed =
+                    left.keySet().stream()
+                            .filter(now -> now.name().equals(name.name()) && !names.contains(now));
+            Optional.of(name)
+                    .filter(left::containsKey)
+                    .or(renamed::findFirst)
+                    .map(left::remove)
+                    .ifPresent(ordered::add);
+        }
+        ordered.addAll(left.values());
+        return ordered;
+    }
 
     private static Stream<Snapshot> ofSet(Volume volume, long set) {
         return volume.snapshots().stream().filter(s -> s.set().filter(id -> id == set).isPresent());

@@ -40,7 +40,7 @@ class ConsoleViewsTest {
                     entry("HostOrder", "HostOrderView"),
                     entry("LoadHistory", "HistoryView"),
                     entry("Members", "ClusterView"),
-entry("Overview", "OverviewView"),
+                    entry("Overview", "OverviewView"),
                     entry("Pool", "PoolView"),
                     entry("Project", "ProjectView"),
                     entry("Promotion", "PromotionView"),
