@@ -87,10 +87,18 @@ public final class SmallDisk implements AutoCloseable {
         Shell.run("fallocate", "-l", mebibytes + "MiB", mountPoint.resolve(BALLAST).toString());
     }
 
+    /** Grows that file until no more than this is free. */
+    public void leave(long mebibytes) {
+        long excess = usableMebibytes() - mebibytes;
+        if (excess > 0) {
+            load((mountPoint.resolve(BALLAST).toFile().length() >> 20) + excess);
+        }
+    }
+
     /** Gives that room back. */
     public void unload() {
         try {
-            Files.delete(mountPoint.resolve(BALLAST));
+            Files.deleteIfExists(mountPoint.resolve(BALLAST));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

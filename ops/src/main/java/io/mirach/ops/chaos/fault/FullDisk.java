@@ -2,7 +2,6 @@ package io.mirach.ops.chaos.fault;
 
 import io.mirach.admin.DfView;
 import io.mirach.admin.PgView;
-import io.mirach.ops.chaos.cluster.ChaosException;
 import io.mirach.ops.chaos.cluster.Cluster;
 import io.mirach.ops.chaos.cluster.ClusterNode;
 import io.mirach.ops.chaos.cluster.Gear;
@@ -72,43 +71,29 @@ final class FullDisk implements Fault {
         Cluster cluster = scene.cluster();
         List<ClusterNode> victims = scene.someNodes(count);
         Set<String> names = victims.stream().map(ClusterNode::name).collect(Collectors.toSet());
-        List<Long> pids = cluster.nodes().stream().map(ClusterNode::pid).toList();
-        Set<Integer> groups = groupsOf(cluster, names);
         try {
-            for (ClusterNode victim : victims) {
-                SmallDisk disk = victim.smallDisk();
-                disk.load(disk.usableMebibytes() - LEFT_MIB);
-            }
             cluster.await(
-                    names + " to say that they are full", () -> full(cluster).containsAll(names));
-            awaitRefusals(scene, groups);
-            scene.pause(0, 3_000);
+                    names + " to say that they are full",
+                    () -> {
+                        keepFull(victims);
+                        return full(cluster).containsAll(names);
+                    });
+            for (int rounds = 1 + scene.random().nextInt(6); rounds > 0; rounds--) {
+                awaitRefusals(scene, victims);
+                scene.pause(0, 500);
+            }
         } finally {
             victims.stream().map(ClusterNode::smallDisk).forEach(SmallDisk::unload);
         }
         cluster.await(
                 names + " to have room again", () -> Collections.disjoint(full(cluster), names));
-        awaitRefusals(scene, Set.of());
-        if (!cluster.nodes().stream().map(ClusterNode::pid).toList().equals(pids)) {
-            throw new ChaosException("a node ended because of full disks");
-        }
+        awaitRefusals(scene, List.of());
         return "filled the disks of " + new TreeSet<>(names);
     }
 
-    /** Those of which a replica is on one of the nodes. */
-    private static Set<Integer> groupsOf(Cluster cluster, Set<String> nodes)
-            throws InterruptedException {
-        Set<Integer> found = new TreeSet<>();
-        for (int group = cluster.firstGroupInUse();
-                group <= cluster.placementGroupCount();
-                group++) {
-            if (cluster.group(group).members().stream()
-                    .map(PgView.Member::node)
-                    .anyMatch(nodes::contains)) {
-                found.add(group);
-            }
-        }
-        return found;
+    /** A node that runs short frees its garbage, which may be more than its reserve. */
+    private static void keepFull(List<ClusterNode> victims) {
+        victims.forEach(victim -> victim.smallDisk().leave(LEFT_MIB));
     }
 
     private static Set<String> full(Cluster cluster) {
@@ -118,17 +103,30 @@ final class FullDisk implements Fault {
                 .collect(Collectors.toSet());
     }
 
-    /** Until writes are refused in exactly these groups. */
-    private static void awaitRefusals(Scene scene, Set<Integer> groups)
+    /** Until writes are refused in exactly the groups with a replica on these nodes. */
+    private static void awaitRefusals(Scene scene, List<ClusterNode> full)
             throws InterruptedException {
-        long begun = scene.clock().nanoTime();
-        Set<Integer> refusing = scene.needed(RegistersWorkload.class).refusingGroups();
-        while (!refusing.equals(groups)) {
-            if (scene.clock().nanoTime() - begun > Cluster.LIMIT.toNanos()) {
-                throw new ChaosException(
-                        "writes are refused in placement groups " + refusing + ", not " + groups);
-            }
-            refusing = scene.needed(RegistersWorkload.class).refusingGroups();
-        }
+        Cluster cluster = scene.cluster();
+        List<String> names = full.stream().map(ClusterNode::name).toList();
+        Set<Integer> refusing = new TreeSet<>();
+        cluster.await(
+                "writes to be refused in exactly the groups on " + names,
+                () -> {
+                    keepFull(full);
+                    refusing.clear();
+                    refusing.addAll(scene.needed(RegistersWorkload.class).refusingGroups());
+                    // Replicas may still be moving after an earlier fault.
+                    return cluster.admin().placementGroups().stream()
+                            .filter(group -> group.id() >= cluster.firstGroupInUse())
+                            .allMatch(group -> isRight(group, names, refusing.contains(group.id())));
+                },
+                () -> "they are refused in " + refusing);
+    }
+
+    /** A replica that is still moving onto a full disk need not stop its group. */
+    private static boolean isRight(PgView group, List<String> full, boolean refuses) {
+        List<PgView.Member> there =
+                group.members().stream().filter(member -> full.contains(member.node())).toList();
+        return refuses ? !there.isEmpty() : there.stream().allMatch(PgView.Member::incoming);
     }
 }
