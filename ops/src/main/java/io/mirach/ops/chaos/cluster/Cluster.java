@@ -10,6 +10,7 @@ import io.mirach.admin.StatusView;
 import io.mirach.admin.VerificationView;
 import io.mirach.admin.VerificationView.Verdict;
 import io.mirach.admin.access.AccessClient;
+import io.mirach.admin.access.GrantRequest;
 import io.mirach.cli.CliClock;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
@@ -138,20 +139,25 @@ public final class Cluster implements AutoCloseable {
         }
     }
 
-    /** A backup worker of an open cluster, with these lines in its configuration. */
+    /** A backup worker, with these lines in its configuration. */
     public Gateway newWorker(String name, String settings) throws IOException {
         Path folder = Files.createDirectory(equipment.folder().resolve(name));
-        Gateway worker = newGateway(name, List.of(), folder, Optional.empty());
+        Gateway worker =
+                new Gateway(name, List.of(), equipment, folder, endpoints(), Optional.empty());
         worker.configure(endpoints(), settings);
-        return worker;
+        return join(worker, Joining.asWorker(name));
     }
 
     private Gateway newGateway(String name, List<String> machine, Path folder, Optional<URI> nvme) {
-        Gateway gateway =
-                new Gateway(name, machine, equipment.launcher(), folder, endpoints(), nvme);
+        return join(
+                new Gateway(name, machine, equipment, folder, endpoints(), nvme),
+                Joining.asGateway(name));
+    }
+
+    private Gateway join(Gateway gateway, GrantRequest grant) {
         gateways.add(gateway);
         if (isClosed()) {
-            Joining.joinGateway(admin, name, gateway.stateDir());
+            Joining.joinGateway(admin, grant, gateway.stateDir());
         }
         return gateway;
     }
@@ -173,7 +179,7 @@ public final class Cluster implements AutoCloseable {
                 name ->
                         Credentials.ofMachine(
                                 Joining.joinGateway(
-                                        admin, name, equipment.folder().resolve(name + "-state"))));
+                                        admin, Joining.asGateway(name), equipment.folder().resolve(name + "-state"))));
     }
 
     /** Whether it was {@link #startClosed started closed}. */

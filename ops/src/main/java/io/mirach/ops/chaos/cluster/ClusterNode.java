@@ -7,7 +7,6 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -17,6 +16,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -145,39 +145,37 @@ public final class ClusterNode {
         return folder.resolve(name() + "-state");
     }
 
-    /** Before its first start: it is to be part of a closed cluster. */
-    void addStateDir() {
-        try {
-            Files.writeString(config, "state-dir: " + stateDir() + "\n", StandardOpenOption.APPEND);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+    /** From its next start on. A node that starts empty with one joins only a closed cluster. */
+    public void addStateDir() {
+        reconfigure(text -> text + "state-dir: " + stateDir() + "\n");
+    }
+
+    public void removeStateDir() {
+        reconfigure(text -> text.replaceAll("state-dir: .*\n", ""));
     }
 
     /** Before its first start. */
     void setZone(String zone) {
-        try {
-            Files.writeString(
-                    config, Files.readString(config).replace("zone: chaos", "zone: " + zone));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        reconfigure(text -> text.replace("zone: chaos", "zone: " + zone));
     }
 
     /** From its next start on, a copy of a few MiB takes seconds and several rounds. */
     public void slowDownCopies(boolean slow) {
         String usual = "limits: {";
         String slowed = usual + "backfill-rate: 3MiB, ";
+        reconfigure(text -> text.replace(slowed, usual).replace(usual, slow ? slowed : usual));
+    }
+
+    private void reconfigure(UnaryOperator<String> change) {
         try {
-            String text = Files.readString(config).replace(slowed, usual);
-            Files.writeString(config, slow ? text.replace(usual, slowed) : text);
+            Files.writeString(config, change.apply(Files.readString(config)));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
     /** As root on its machine; only if it has a state-dir. */
-    AdminClient adminSocket() {
+    public AdminClient adminSocket() {
         return AdminClient.ofSocket(stateDir().resolve("admin.sock"));
     }
 

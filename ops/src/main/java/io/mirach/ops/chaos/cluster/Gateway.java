@@ -24,7 +24,7 @@ public final class Gateway implements AutoCloseable {
 
     private final String name;
     private final List<String> machine;
-    private final Path launcher;
+    private final Equipment equipment;
     private final Path config;
     private final Path log;
     private final Path socket;
@@ -42,13 +42,13 @@ public final class Gateway implements AutoCloseable {
     Gateway(
             String name,
             List<String> machine,
-            Path launcher,
+            Equipment equipment,
             Path folder,
             List<String> endpoints,
             Optional<URI> nvme) {
         this.name = name;
         this.machine = machine;
-        this.launcher = launcher;
+        this.equipment = equipment;
         this.config = folder.resolve("gateway.yaml");
         this.log = folder.resolve("gateway.log");
         this.stateDir = folder.resolve("gateway");
@@ -118,8 +118,9 @@ public final class Gateway implements AutoCloseable {
     public void start() {
         List<String> command = new ArrayList<>(machine);
         command.addAll(
-                List.of(launcher.toString(), "gateway", "start", "--config", config.toString()));
+                List.of(equipment.launcher().toString(), "gateway", "start", "--config", config.toString()));
         ProcessBuilder builder = ClusterNode.inBackground(command, log);
+        builder.environment().merge("MIRACH_JAVA_OPTS", equipment.hostNames().clientOptions(), String::concat);
         try {
             synchronized (this) {
                 if (closed) {

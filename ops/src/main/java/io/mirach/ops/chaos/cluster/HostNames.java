@@ -109,6 +109,11 @@ public final class HostNames {
                 .orElse(Map.of());
     }
 
+    /** So that a process without the library knows the names. */
+    String clientOptions() {
+        return library.isPresent() ? " -D" + HERE + "=" + hosts : "";
+    }
+
     /** So that the process looks a name up whenever it needs it. */
     String javaOptions() {
         return library.isPresent() ? " -Dsun.net.inetaddr.ttl=0" : "";

@@ -49,21 +49,30 @@ final class Joining {
                 Token.parse(token).orElseThrow(), Pem.certificates(first.authority().pem()));
     }
 
-    /** Gives a gateway a key for all projects, in its state-dir. */
-    static Keyring joinGateway(AdminClient admin, String name, Path stateDir) {
+    static GrantRequest asGateway(String name) {
+        return GrantRequest.of(Role.GATEWAY, name, Grant.ALL_PROJECTS);
+    }
+
+    static GrantRequest asWorker(String name) {
+        return new GrantRequest(Role.GATEWAY, name, List.of(), List.of(), OptionalLong.empty(),
+                Optional.empty(), Optional.empty(), Optional.of(true));
+    }
+
+    /** Gives a gateway a key, in its state-dir. */
+    static Keyring joinGateway(AdminClient admin, GrantRequest grant, Path stateDir) {
         Keyring keyring = Keyring.open(stateDir);
         JoinCode code =
                 JoinCode.parse(
                         Role.GATEWAY.kind(),
                         new AccessClient(admin)
-                                .invite(GrantRequest.of(Role.GATEWAY, name, Grant.ALL_PROJECTS))
+                                .invite(grant)
                                 .code());
         JoinView joined =
                 AccessClient.of(code)
                         .join(
                                 new JoinRequest(
                                         code.secret(),
-                                        name,
+                                        grant.name(),
                                         Pem.of(keyring.makeKey().getPublic()),
                                         List.of(),
                                         Optional.empty()));

@@ -47,6 +47,8 @@ public final class Faults {
                 new FallBehind(),
                 new KillCatchUp(),
                 new Wipe(),
+                new RecoverGroup(),
+                new RecoverCluster(),
                 FullDisk.ofOne(),
                 FullDisk.ofAll(),
                 new DrainNode(),

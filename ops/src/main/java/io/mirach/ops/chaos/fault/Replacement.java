@@ -16,12 +16,23 @@ final class Replacement {
     private Replacement() {}
 
     /**
-     * Empties the data dir of a node that does not run, starts it, and has it replace what it was.
-     * Returns when every replica that it had is made anew and votes.
+     * Empties the data dirs of nodes that do not run, starts them, and has each replace what it was.
+     * Returns when every replica that they had is rebuilt and votes.
      */
-    static void of(Cluster cluster, ClusterNode node) throws InterruptedException {
-        node.emptyDataDirs();
-        node.start();
+    static void of(Cluster cluster, List<ClusterNode> nodes) throws InterruptedException {
+        nodes.forEach(ClusterNode::emptyDataDirs);
+        nodes.forEach(ClusterNode::start);
+        for (ClusterNode node : nodes) {
+            add(cluster, node);
+        }
+        for (ClusterNode node : nodes) {
+            cluster.await(
+                "the replicas of " + node.name() + " to be rebuilt",
+                () -> isInService(cluster, node) && isWhole(cluster.admin().placementGroups()));
+        }
+    }
+
+    private static void add(Cluster cluster, ClusterNode node) throws InterruptedException {
         cluster.awaitAnswer(node);
         String address = cluster.network().httpAddress(node.number());
         AdminClient itself = cluster.adminOf(node);
@@ -35,9 +46,6 @@ final class Replacement {
                     }
                     return isIn;
                 });
-        cluster.await(
-                "the replicas of " + node.name() + " to be made anew",
-                () -> isInService(cluster, node) && isWhole(cluster.admin().placementGroups()));
     }
 
     private static boolean isInService(Cluster cluster, ClusterNode node) {

@@ -1,6 +1,7 @@
 package io.mirach.ops.chaos.fault;
 
 import io.mirach.ops.chaos.cluster.ClusterNode;
+import java.util.List;
 
 /**
  * A node is killed and loses all that it had; it comes back with an empty data dir, as {@code
@@ -26,7 +27,7 @@ final class Wipe implements Fault {
     public String strike(Scene scene) throws InterruptedException {
         ClusterNode victim = scene.someNode();
         victim.kill();
-        Replacement.of(scene.cluster(), victim);
+        Replacement.of(scene.cluster(), List.of(victim));
         return "wiped " + victim.name();
     }
 }

@@ -8,13 +8,15 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.StringJoiner;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 
 /**
  * Has an administrator's orders carried out: those that are refused for the moment, or not
  * answered, are given again. Counts them by kind. Orders are given by one thread; any may read the
  * counts.
  */
-final class AdminOrders {
+public final class AdminOrders {
     private static final Duration LIMIT = Duration.ofSeconds(150);
     private static final Duration PAUSE = Duration.ofMillis(100);
     // Who has given an order before finds it carried out.
@@ -26,7 +28,7 @@ final class AdminOrders {
     private final TreeMap<String, Count> counts = new TreeMap<>();
 
     /** Something that is asked of the admin API; fails with {@link MirachException}. */
-    interface Order {
+    public interface Order {
         /**
          * @param again whether it was given before, and may have taken effect or may yet
          */
@@ -41,7 +43,7 @@ final class AdminOrders {
         private long longestNanos;
     }
 
-    AdminOrders(CliClock clock) {
+    public AdminOrders(CliClock clock) {
         this.clock = clock;
     }
 
@@ -57,7 +59,7 @@ final class AdminOrders {
      * @param kind for people
      * @return whether it was given more often than it was answered: it may come late once more
      */
-    boolean carryOut(String kind, Order order) throws InterruptedException {
+    public boolean carryOut(String kind, Order order) throws InterruptedException {
         long startNanos = clock.nanoTime();
         boolean again = false;
         while (true) {
@@ -76,6 +78,13 @@ final class AdminOrders {
             }
             clock.pause(PAUSE);
         }
+    }
+
+    /** The same for a request with an answer. */
+    public <T> T ask(String kind, Supplier<T> request) throws InterruptedException {
+        AtomicReference<T> answer = new AtomicReference<>();
+        carryOut(kind, again -> answer.set(request.get()));
+        return answer.get();
     }
 
     private synchronized void done(String kind, long tookNanos) {

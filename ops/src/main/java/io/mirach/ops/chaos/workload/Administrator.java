@@ -85,19 +85,28 @@ public final class Administrator {
 
     /** Tries to delete a snapshot that a clone reads from, which must be refused. */
     public void requireNeeded(SnapshotName name) throws InterruptedException {
+        requireKept(name, ErrorCode.HAS_CLONES, "which a clone reads from");
+    }
+
+    /** The same for a locked one. */
+    public void requireLocked(SnapshotName name) throws InterruptedException {
+        requireKept(name, ErrorCode.SNAPSHOT_PROTECTED, "in spite of its lock");
+    }
+
+    private void requireKept(SnapshotName name, ErrorCode refusal, String why) throws InterruptedException {
         orders.carryOut(
                 "refused deletion",
                 repeated -> {
                     try {
                         admin.deleteSnapshot(name);
                     } catch (MirachException e) {
-                        if (e.code() == ErrorCode.HAS_CLONES) {
+                        if (e.code() == refusal) {
                             return;
                         }
                         throw e;
                     }
                     throw new PromiseBrokenException(
-                            name + " was deleted, which a clone reads from");
+                            name + " was deleted, " + why);
                 });
     }
 

@@ -21,7 +21,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
 /**
@@ -118,19 +117,7 @@ public final class DatedVolumes {
         }
         requireIn(Duration.ZERO, "a snapshot is dated", newest.createdAtMs());
         trashed();
-        orders.carryOut(
-                "refused deletion",
-                again -> {
-                    try {
-                        admin.deleteSnapshot(LOCKED);
-                    } catch (MirachException e) {
-                        if (e.code() == ErrorCode.SNAPSHOT_PROTECTED) {
-                            return;
-                        }
-                        throw e;
-                    }
-                    throw new PromiseBrokenException(LOCKED + " was deleted in spite of its lock");
-                });
+        new Administrator(cluster).requireLocked(LOCKED);
     }
 
     /** Stops the schedule. */
@@ -165,8 +152,6 @@ public final class DatedVolumes {
     }
 
     private <T> T ask(Supplier<T> request) throws InterruptedException {
-        AtomicReference<T> answer = new AtomicReference<>();
-        orders.carryOut("request about dates", again -> answer.set(request.get()));
-        return answer.get();
+        return orders.ask("request about dates", request);
     }
 }

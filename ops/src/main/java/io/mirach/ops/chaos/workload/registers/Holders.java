@@ -92,6 +92,12 @@ public final class Holders implements AutoCloseable {
         return "taken over";
     }
 
+    /** A recovery has detached the volume, so another client gets it without force. */
+    public void attachAfterRecovery() throws InterruptedException {
+        replaceAll(attach(newGateway(), AttachOptions.of(Attachment.Mode.READ_WRITE)));
+        shared = false;
+    }
+
     private void replaceAll(Holder next) {
         List<Holder> before = holding;
         holding = List.of(next);
