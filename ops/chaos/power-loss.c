@@ -879,7 +879,10 @@ static void fs_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t at, off
         error = EOPNOTSUPP;
     } else if (mode == 0 && at + length > inode_at(ino)->size) {
         begin_change(inode_at(ino));
-        error = set_length(inode_at(ino), at + length);
+        /* A node's ballast must take real space. */
+        error = fallocate(inode_at(ino)->fd, FALLOC_FL_KEEP_SIZE, at, length) != 0
+                ? errno
+                : set_length(inode_at(ino), at + length);
     }
     pthread_mutex_unlock(&lock);
     fuse_reply_err(req, error);

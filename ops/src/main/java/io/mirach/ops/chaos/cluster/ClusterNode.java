@@ -27,10 +27,8 @@ public final class ClusterNode {
     public static final int MAX_HEAP_MIB = 192;
     private static final int HEAP_MIB_PER_FURTHER_DIR = 96;
 
-    /**
-     * Of its disk, if {@link SmallDisk} is possible: it keeps back half of so small a one at most.
-     */
-    private static final int SMALL_DISK_MIB = 512;
+    /** Of its {@link SmallDisk}. The reserve and the ballast take about half of it. */
+    private static final int SMALL_DISK_MIB = 640;
 
     private static final int END_LIMIT_SECONDS = 30;
     private static final Pattern QUARANTINED =

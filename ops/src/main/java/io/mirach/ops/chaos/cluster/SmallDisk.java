@@ -1,5 +1,6 @@
 package io.mirach.ops.chaos.cluster;
 
+import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
@@ -92,6 +93,21 @@ public final class SmallDisk implements AutoCloseable {
         long excess = usableMebibytes() - mebibytes;
         if (excess > 0) {
             load((mountPoint.resolve(BALLAST).toFile().length() >> 20) + excess);
+        }
+    }
+
+    /** Grows that file until no block is free. */
+    public void exhaust() {
+        leave(1);
+        try (FileOutputStream out = new FileOutputStream(mountPoint.resolve(BALLAST).toFile(), true)) {
+            byte[] block = new byte[1024];
+            while (true) {
+                out.write(block);
+            }
+        } catch (IOException e) {
+            if (!String.valueOf(e.getMessage()).contains("No space")) {
+                throw new UncheckedIOException(e);
+            }
         }
     }
 

@@ -17,11 +17,12 @@ import java.util.stream.Collectors;
 
 /**
  * Disks fill up with what is not Mirach's. Writes must be refused, and reads be right, until there
- * is room again; then writes go on by themselves. No node may end.
+ * is room again; then writes go on by themselves. No node may end, and one that is killed must start with no free byte.
  */
 final class FullDisk implements Fault {
     // Less than what a node keeps back, and more than its logs and flushes take meanwhile.
     private static final int LEFT_MIB = 96;
+    private static final long MIN_BALLAST_BYTES = 32 << 20;
 
     private final String name;
     private final String whose;
@@ -71,16 +72,15 @@ final class FullDisk implements Fault {
         Cluster cluster = scene.cluster();
         List<ClusterNode> victims = scene.someNodes(count);
         Set<String> names = victims.stream().map(ClusterNode::name).collect(Collectors.toSet());
+        boolean restart = scene.random().nextBoolean();
+        if (restart) {
+            cluster.await(names + " to have their ballast", () -> victims.stream().allMatch(FullDisk::hasBallast));
+        }
         try {
-            cluster.await(
-                    names + " to say that they are full",
-                    () -> {
-                        keepFull(victims);
-                        return full(cluster).containsAll(names);
-                    });
-            for (int rounds = 1 + scene.random().nextInt(6); rounds > 0; rounds--) {
-                awaitRefusals(scene, victims);
-                scene.pause(0, 500);
+            holdFull(scene, victims);
+            if (restart) {
+                restartWithoutSpace(cluster, victims);
+                holdFull(scene, victims);
             }
         } finally {
             victims.stream().map(ClusterNode::smallDisk).forEach(SmallDisk::unload);
@@ -88,7 +88,37 @@ final class FullDisk implements Fault {
         cluster.await(
                 names + " to have room again", () -> Collections.disjoint(full(cluster), names));
         awaitRefusals(scene, List.of());
-        return "filled the disks of " + new TreeSet<>(names);
+        return "filled the disks of " + new TreeSet<>(names) + (restart ? ", which started with no free byte" : "");
+    }
+
+    private static void holdFull(Scene scene, List<ClusterNode> victims) throws InterruptedException {
+        List<String> names = victims.stream().map(ClusterNode::name).toList();
+        scene.cluster().await(
+                names + " to say that they are full",
+                () -> {
+                    keepFull(victims);
+                    return full(scene.cluster()).containsAll(names);
+                });
+        for (int rounds = 1 + scene.random().nextInt(6); rounds > 0; rounds--) {
+            awaitRefusals(scene, victims);
+            scene.pause(0, 500);
+        }
+    }
+
+    private static boolean hasBallast(ClusterNode node) {
+        return node.dataDir().resolve("mirach-ballast").toFile().length() >= MIN_BALLAST_BYTES;
+    }
+
+    private static void restartWithoutSpace(Cluster cluster, List<ClusterNode> victims) throws InterruptedException {
+        for (ClusterNode victim : victims) {
+            victim.kill();
+            victim.smallDisk().exhaust();
+            victim.start();
+        }
+        for (ClusterNode victim : victims) {
+            cluster.awaitAnswer(victim);
+        }
+        cluster.awaitServing();
     }
 
     /** A node that runs short frees its garbage, which may be more than its reserve. */
