@@ -166,6 +166,7 @@
                     <include>conf/**</include>
                     <include>chaos/run</include>
                     <include>chaos/README.md</include>
+                    <include>chaos/RECOVERY.md</include>
                     <include>chaos/disk-error.c</include>
                     <include>chaos/power-loss.c</include>
                     <include>chaos/slow-names.c</include>

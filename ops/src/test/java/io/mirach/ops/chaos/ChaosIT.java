@@ -55,6 +55,11 @@ class ChaosIT {
     }
 
     @Test
+    void snapshotsBackupsAndAStandbyOutliveTheRecoveryOfAllGroups() throws Exception {
+        assertThat(runRegisters("cluster-recover", true).strikes()).hasSize(1);
+    }
+
+    @Test
     void aDatabaseInAGuestOutlivesItsCrashesAndThoseOfGatewayAndLeader() throws Exception {
         Optional<String> unavailable = Workloads.unavailable(SQLITE);
         assumeThat(unavailable).as("no sqlite3, or no way to mount").isEmpty();

@@ -179,7 +179,9 @@ public final class Cluster implements AutoCloseable {
                 name ->
                         Credentials.ofMachine(
                                 Joining.joinGateway(
-                                        admin, Joining.asGateway(name), equipment.folder().resolve(name + "-state"))));
+                                        admin,
+                                        Joining.asGateway(name),
+                                        equipment.folder().resolve(name + "-state"))));
     }
 
     /** Whether it was {@link #startClosed started closed}. */

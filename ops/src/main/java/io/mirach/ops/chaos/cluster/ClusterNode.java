@@ -27,7 +27,7 @@ public final class ClusterNode {
     public static final int MAX_HEAP_MIB = 192;
     private static final int HEAP_MIB_PER_FURTHER_DIR = 96;
 
-    /** Of its {@link SmallDisk}. The reserve and the ballast take about half of it. */
+    /** Of its {@link SmallDisk}. Large enough for a ballast of 32 MiB. */
     private static final int SMALL_DISK_MIB = 640;
 
     private static final int END_LIMIT_SECONDS = 30;

@@ -118,9 +118,15 @@ public final class Gateway implements AutoCloseable {
     public void start() {
         List<String> command = new ArrayList<>(machine);
         command.addAll(
-                List.of(equipment.launcher().toString(), "gateway", "start", "--config", config.toString()));
+                List.of(
+                        equipment.launcher().toString(),
+                        "gateway",
+                        "start",
+                        "--config",
+                        config.toString()));
         ProcessBuilder builder = ClusterNode.inBackground(command, log);
-        builder.environment().merge("MIRACH_JAVA_OPTS", equipment.hostNames().clientOptions(), String::concat);
+        builder.environment()
+                .merge("MIRACH_JAVA_OPTS", equipment.hostNames().clientOptions(), String::concat);
         try {
             synchronized (this) {
                 if (closed) {

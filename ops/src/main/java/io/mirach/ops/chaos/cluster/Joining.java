@@ -54,19 +54,22 @@ final class Joining {
     }
 
     static GrantRequest asWorker(String name) {
-        return new GrantRequest(Role.GATEWAY, name, List.of(), List.of(), OptionalLong.empty(),
-                Optional.empty(), Optional.empty(), Optional.of(true));
+        return new GrantRequest(
+                Role.GATEWAY,
+                name,
+                List.of(),
+                List.of(),
+                OptionalLong.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.of(true));
     }
 
     /** Gives a gateway a key, in its state-dir. */
     static Keyring joinGateway(AdminClient admin, GrantRequest grant, Path stateDir) {
         Keyring keyring = Keyring.open(stateDir);
         JoinCode code =
-                JoinCode.parse(
-                        Role.GATEWAY.kind(),
-                        new AccessClient(admin)
-                                .invite(grant)
-                                .code());
+                JoinCode.parse(Role.GATEWAY.kind(), new AccessClient(admin).invite(grant).code());
         JoinView joined =
                 AccessClient.of(code)
                         .join(

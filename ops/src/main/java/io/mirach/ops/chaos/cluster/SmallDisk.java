@@ -99,7 +99,8 @@ public final class SmallDisk implements AutoCloseable {
     /** Grows that file until no block is free. */
     public void exhaust() {
         leave(1);
-        try (FileOutputStream out = new FileOutputStream(mountPoint.resolve(BALLAST).toFile(), true)) {
+        try (FileOutputStream out =
+                new FileOutputStream(mountPoint.resolve(BALLAST).toFile(), true)) {
             byte[] block = new byte[1024];
             while (true) {
                 out.write(block);

@@ -17,7 +17,8 @@ import java.util.stream.Collectors;
 
 /**
  * Disks fill up with what is not Mirach's. Writes must be refused, and reads be right, until there
- * is room again; then writes go on by themselves. No node may end, and one that is killed must start with no free byte.
+ * is room again; then writes go on by themselves. No node may end, and one that is killed must
+ * start with no free byte.
  */
 final class FullDisk implements Fault {
     // Less than what a node keeps back, and more than its logs and flushes take meanwhile.
@@ -74,7 +75,9 @@ final class FullDisk implements Fault {
         Set<String> names = victims.stream().map(ClusterNode::name).collect(Collectors.toSet());
         boolean restart = scene.random().nextBoolean();
         if (restart) {
-            cluster.await(names + " to have their ballast", () -> victims.stream().allMatch(FullDisk::hasBallast));
+            cluster.await(
+                    names + " to have their ballast",
+                    () -> victims.stream().allMatch(FullDisk::hasBallast));
         }
         try {
             holdFull(scene, victims);
@@ -88,17 +91,21 @@ final class FullDisk implements Fault {
         cluster.await(
                 names + " to have room again", () -> Collections.disjoint(full(cluster), names));
         awaitRefusals(scene, List.of());
-        return "filled the disks of " + new TreeSet<>(names) + (restart ? ", which started with no free byte" : "");
+        return "filled the disks of "
+                + new TreeSet<>(names)
+                + (restart ? ", which started with no free byte" : "");
     }
 
-    private static void holdFull(Scene scene, List<ClusterNode> victims) throws InterruptedException {
+    private static void holdFull(Scene scene, List<ClusterNode> victims)
+            throws InterruptedException {
         List<String> names = victims.stream().map(ClusterNode::name).toList();
-        scene.cluster().await(
-                names + " to say that they are full",
-                () -> {
-                    keepFull(victims);
-                    return full(scene.cluster()).containsAll(names);
-                });
+        scene.cluster()
+                .await(
+                        names + " to say that they are full",
+                        () -> {
+                            keepFull(victims);
+                            return full(scene.cluster()).containsAll(names);
+                        });
         for (int rounds = 1 + scene.random().nextInt(6); rounds > 0; rounds--) {
             awaitRefusals(scene, victims);
             scene.pause(0, 500);
@@ -109,7 +116,8 @@ final class FullDisk implements Fault {
         return node.dataDir().resolve("mirach-ballast").toFile().length() >= MIN_BALLAST_BYTES;
     }
 
-    private static void restartWithoutSpace(Cluster cluster, List<ClusterNode> victims) throws InterruptedException {
+    private static void restartWithoutSpace(Cluster cluster, List<ClusterNode> victims)
+            throws InterruptedException {
         for (ClusterNode victim : victims) {
             victim.kill();
             victim.smallDisk().exhaust();
@@ -148,7 +156,8 @@ final class FullDisk implements Fault {
                     // Replicas may still be moving after an earlier fault.
                     return cluster.admin().placementGroups().stream()
                             .filter(group -> group.id() >= cluster.firstGroupInUse())
-                            .allMatch(group -> isRight(group, names, refusing.contains(group.id())));
+                            .allMatch(
+                                    group -> isRight(group, names, refusing.contains(group.id())));
                 },
                 () -> "they are refused in " + refusing);
     }

@@ -6,6 +6,7 @@ import io.mirach.ops.chaos.cluster.Cluster;
 import io.mirach.ops.chaos.cluster.ClusterNode;
 import java.util.List;
 import java.util.Optional;
+
 /** Two members of the meta group lose all their disks: "Lost meta group" in docs/recovery.md. */
 final class RecoverCluster extends Recovery {
     @Override

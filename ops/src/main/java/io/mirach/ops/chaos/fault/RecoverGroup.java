@@ -3,6 +3,7 @@ package io.mirach.ops.chaos.fault;
 import io.mirach.ops.chaos.cluster.Cluster;
 import io.mirach.ops.chaos.cluster.LogSegment;
 import java.util.Optional;
+
 /**
  * One node of a placement group is down, and another's log of it is damaged: "Lost majority" in
  * docs/recovery.md. The first node returns with its old replica after the recovery.

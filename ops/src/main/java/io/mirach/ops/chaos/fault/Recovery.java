@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+
 /**
  * A group loses two of its three replicas, and an administrator recovers it from the third.
  *
@@ -80,7 +81,11 @@ abstract class Recovery implements Fault {
             inventory.checkReleased();
             inventory.delete();
             return "lost pg%d on %s and %s, and recovered placement groups %s"
-                    .formatted(loss.group().id(), loss.first().name(), loss.second().name(), recovered);
+                    .formatted(
+                            loss.group().id(),
+                            loss.first().name(),
+                            loss.second().name(),
+                            recovered);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -97,7 +102,10 @@ abstract class Recovery implements Fault {
         awaitSettled(scene.cluster());
         PgView group = scene.cluster().group(group(scene));
         List<String> members =
-                group.members().stream().filter(each -> !each.incoming()).map(PgView.Member::node).toList();
+                group.members().stream()
+                        .filter(each -> !each.incoming())
+                        .map(PgView.Member::node)
+                        .toList();
         List<ClusterNode> nodes = new ArrayList<>(scene.cluster().nodes());
         nodes.removeIf(node -> !members.contains(node.name()));
         Collections.shuffle(nodes, scene.random());
@@ -116,10 +124,12 @@ abstract class Recovery implements Fault {
                 "all volumes to be available and detached",
                 () -> {
                     for (PgView group : admin.placementGroups()) {
-                        if (group.id() > 0 && hasLostQuorum(cluster, group)
-                                && admin.recovery(group.id(), Optional.empty()).refusal().isEmpty()) {
+                        Optional<String> from = soleSurvivor(cluster, group);
+                        if (group.id() > 0
+                                && from.isPresent()
+                                && admin.recovery(group.id(), from).refusal().isEmpty()) {
                             recovered.add(group.id());
-                            admin.recover(group.id(), new RecoverRequest(Optional.empty(), true, false));
+                            admin.recover(group.id(), new RecoverRequest(from, true, false));
                         }
                     }
                     return admin.status().pgs().unserved() == 0
@@ -133,14 +143,20 @@ abstract class Recovery implements Fault {
         return runs(cluster, node.name()) == (node.state() == NodeSummary.State.UP);
     }
 
-    private static boolean hasLostQuorum(Cluster cluster, PgView group) {
-        return group.members().stream()
-                        .filter(each -> !runs(cluster, each.node()) || each.lostBecause().isPresent())
-                        .count() > 1;
+    /** Only that replica is sure to have every write: a damaged or incoming one is not. */
+    private static Optional<String> soleSurvivor(Cluster cluster, PgView group) {
+        List<String> intact =
+                group.members().stream()
+                        .filter(each -> !each.incoming() && each.lostBecause().isEmpty())
+                        .map(PgView.Member::node)
+                        .filter(node -> runs(cluster, node))
+                        .toList();
+        return intact.size() == 1 ? Optional.of(intact.get(0)) : Optional.empty();
     }
 
     private static boolean runs(Cluster cluster, String name) {
-        return cluster.nodes().stream().anyMatch(node -> node.name().equals(name) && node.isAlive());
+        return cluster.nodes().stream()
+                .anyMatch(node -> node.name().equals(name) && node.isAlive());
     }
 
     private static boolean isFree(VolumeView volume) {
@@ -160,11 +176,12 @@ abstract class Recovery implements Fault {
         }
         cluster.await(
                 "the old replicas and the reports of the recovery to go",
-                () -> admin.placementGroups().stream()
+                () ->
+                        admin.placementGroups().stream()
                                         .flatMap(group -> group.recovery().stream())
                                         .allMatch(recovery -> recovery.leftOn().isEmpty())
-                        && admin.status().reasons().stream()
-                                .noneMatch(reason -> reason.code().endsWith("_RECOVERED")),
+                                && admin.status().reasons().stream()
+                                        .noneMatch(reason -> reason.code().endsWith("_RECOVERED")),
                 () -> admin.status().reasons() + ", " + admin.placementGroups());
     }
 }

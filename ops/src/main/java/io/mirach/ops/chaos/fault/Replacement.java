@@ -16,8 +16,8 @@ final class Replacement {
     private Replacement() {}
 
     /**
-     * Empties the data dirs of nodes that do not run, starts them, and has each replace what it was.
-     * Returns when every replica that they had is rebuilt and votes.
+     * Empties the data dirs of nodes that do not run, starts them, and has each replace what it
+     * was. Returns when every replica that they had is rebuilt and votes.
      */
     static void of(Cluster cluster, List<ClusterNode> nodes) throws InterruptedException {
         nodes.forEach(ClusterNode::emptyDataDirs);
@@ -27,8 +27,8 @@ final class Replacement {
         }
         for (ClusterNode node : nodes) {
             cluster.await(
-                "the replicas of " + node.name() + " to be rebuilt",
-                () -> isInService(cluster, node) && isWhole(cluster.admin().placementGroups()));
+                    "the replicas of " + node.name() + " to be rebuilt",
+                    () -> isInService(cluster, node) && isWhole(cluster.admin().placementGroups()));
         }
     }
 

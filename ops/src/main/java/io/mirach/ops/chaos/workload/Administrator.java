@@ -93,7 +93,8 @@ public final class Administrator {
         requireKept(name, ErrorCode.SNAPSHOT_PROTECTED, "in spite of its lock");
     }
 
-    private void requireKept(SnapshotName name, ErrorCode refusal, String why) throws InterruptedException {
+    private void requireKept(SnapshotName name, ErrorCode refusal, String why)
+            throws InterruptedException {
         orders.carryOut(
                 "refused deletion",
                 repeated -> {
@@ -105,8 +106,7 @@ public final class Administrator {
                         }
                         throw e;
                     }
-                    throw new PromiseBrokenException(
-                            name + " was deleted, " + why);
+                    throw new PromiseBrokenException(name + " was deleted, " + why);
                 });
     }
 

@@ -13,8 +13,6 @@ import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.Volume;
 import io.mirach.ops.chaos.cluster.Cluster;
 import io.mirach.ops.chaos.history.PromiseBrokenException;
-import io.mirach.protocol.ErrorCode;
-import io.mirach.protocol.MirachException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;

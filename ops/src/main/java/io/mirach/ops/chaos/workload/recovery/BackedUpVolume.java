@@ -33,6 +33,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+
 /**
  * The {@link Inventory}'s backups, their worker, and a standby that follows them in the same
  * cluster. Confined to one thread.
@@ -65,8 +66,11 @@ final class BackedUpVolume {
         this.standby = STANDBY_PREFIX + volume;
         this.keys = cluster.equipment().folder().resolve("backup-keys");
         this.store = Files.createDirectories(keys.resolveSibling("backup-store"));
-        this.worker = cluster.newWorker("worker-" + volume,
-                "listen: nvme://127.0.0.1:%d\nbackups: {keys: %s}\n".formatted(LoopbackPorts.findFree(1), keys));
+        this.worker =
+                cluster.newWorker(
+                        "worker-" + volume,
+                        "listen: nvme://127.0.0.1:%d\nbackups: {keys: %s}\n"
+                                .formatted(LoopbackPorts.findFree(1), keys));
         worker.start();
     }
 
@@ -93,7 +97,11 @@ final class BackedUpVolume {
     private void addStoreAndKey() throws InterruptedException {
         orders.ask("new store", () -> api.addStore(new AddStoreRequest(STORE, store.toString())));
         KeyFiles files = new KeyFiles(keys);
-        AddKeyRequest request = new AddKeyRequest(files.create(), Optional.of(VolumeLabels.DEFAULT_PROJECT), Optional.empty());
+        AddKeyRequest request =
+                new AddKeyRequest(
+                        files.create(),
+                        Optional.of(VolumeLabels.DEFAULT_PROJECT),
+                        Optional.empty());
         KeyView key = orders.ask("new key", () -> api.addKey(request));
         String proof = HexFormat.of().formatHex(files.unwrap(key.sample().orElseThrow()));
         orders.ask("key check", () -> api.checkKey(key.name(), new KeyCheckRequest(proof)));
@@ -112,15 +120,24 @@ final class BackedUpVolume {
             throw new PromiseBrokenException(old + " from before the recovery is not listed");
         }
         requireRestored(Content.BEFORE_LOSS);
-        await("the standby to be checked or suspended",
+        await(
+                "the standby to be checked or suspended",
                 () -> standby().state() == StandbyView.State.SUSPENDED || heldNumber() > 0);
         requireStandby(Content.BEFORE_LOSS);
     }
 
     void checkReleased() throws InterruptedException {
         BackupId old = beforeLoss.orElseThrow();
-        await("backups to resume", () -> current().newest()
-                .filter(newest -> !new BackupId(current().id(), newest.number()).equals(old)).isPresent());
+        await(
+                "backups to resume",
+                () ->
+                        current()
+                                .newest()
+                                .filter(
+                                        newest ->
+                                                !new BackupId(current().id(), newest.number())
+                                                        .equals(old))
+                                .isPresent());
         // From now on no backup replaces the one that is being read.
         UUID chain = schedule(Inventory.YEAR_MS);
         await("the last backup", () -> !current().backingUp());
@@ -128,7 +145,9 @@ final class BackedUpVolume {
             deleteStandby();
             follow(chain);
         }
-        await("the standby to follow again", () -> heldNumber() == current().newest().orElseThrow().number());
+        await(
+                "the standby to follow again",
+                () -> heldNumber() == current().newest().orElseThrow().number());
         requireStandby(Content.AFTER_RECOVERY);
         requireRestored(Content.AFTER_RECOVERY);
     }
@@ -139,53 +158,84 @@ final class BackedUpVolume {
         orders.carryOut("request to end backups", again -> api.unschedule(chain));
         worker.requireAlive();
         worker.close();
-        orders.carryOut("removal of the worker", again -> cluster.admin().removeGateway(worker.name(), true));
+        orders.carryOut(
+                "removal of the worker",
+                again -> cluster.admin().removeGateway(worker.name(), true));
     }
 
     private UUID schedule(long periodMs) throws InterruptedException {
-        BackupScheduleRequest request = new BackupScheduleRequest(
-                List.of(volume), STORE, List.of(new BackupRule(periodMs, periodMs, false)), false);
+        BackupScheduleRequest request =
+                new BackupScheduleRequest(
+                        List.of(volume),
+                        STORE,
+                        List.of(new BackupRule(periodMs, periodMs, false)),
+                        false);
         return orders.ask("backup schedule", () -> api.schedule(request)).get(0).id();
     }
 
     private ChainView current() {
         return api.chains().stream()
-                .filter(chain -> chain.volume().equals(volume) && chain.state() == ChainView.State.SCHEDULED)
+                .filter(
+                        chain ->
+                                chain.volume().equals(volume)
+                                        && chain.state() == ChainView.State.SCHEDULED)
                 .findFirst()
-                .orElseThrow(() -> new PromiseBrokenException(volume + " has lost its backup schedule"));
+                .orElseThrow(
+                        () -> new PromiseBrokenException(volume + " has lost its backup schedule"));
     }
 
     private boolean isListed(BackupId backup) {
-        return api.backups(backup.chain()).stream().anyMatch(each -> each.number() == backup.number());
+        return api.backups(backup.chain()).stream()
+                .anyMatch(each -> each.number() == backup.number());
     }
 
     /** By the volume's name alone, so the cluster chooses the backup. */
     private void requireRestored(Content expected) throws InterruptedException {
         String name = "restored-" + expected.ordinal() + "-" + volume;
-        BackupRestoreRequest request = new BackupRestoreRequest(
-                STORE, volume, Optional.empty(), Optional.empty(), Optional.of(name), Optional.empty());
-        await("the restore of " + name, () -> api.restores().stream()
-                .filter(each -> each.volume().equals(name))
-                .findFirst()
-                .orElseGet(() -> api.restore(request))
-                .state() == RestoreView.State.DONE);
+        BackupRestoreRequest request =
+                new BackupRestoreRequest(
+                        STORE,
+                        volume,
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.of(name),
+                        Optional.empty());
+        await(
+                "the restore of " + name,
+                () ->
+                        api.restores().stream()
+                                        .filter(each -> each.volume().equals(name))
+                                        .findFirst()
+                                        .orElseGet(() -> api.restore(request))
+                                        .state()
+                                == RestoreView.State.DONE);
         contents.require(name, expected);
         administrator.deleteVolume(name);
     }
 
     private void follow(UUID chain) throws InterruptedException {
-        StandbyRequest request = new StandbyRequest(
-                STORE, chain.toString(), Optional.of(STANDBY_PREFIX), Optional.empty(), Optional.empty(), false);
-        await("the standby to hold a backup", () -> {
-            if (api.standbys().isEmpty()) {
-                api.createStandby(request);
-            }
-            return heldNumber() > 0;
-        });
+        StandbyRequest request =
+                new StandbyRequest(
+                        STORE,
+                        chain.toString(),
+                        Optional.of(STANDBY_PREFIX),
+                        Optional.empty(),
+                        Optional.empty(),
+                        false);
+        await(
+                "the standby to hold a backup",
+                () -> {
+                    if (api.standbys().isEmpty()) {
+                        api.createStandby(request);
+                    }
+                    return heldNumber() > 0;
+                });
     }
 
     private StandbyView standby() {
-        return api.standbys().stream().findFirst().orElseThrow(() -> new PromiseBrokenException(standby + " is no standby any more"));
+        return api.standbys().stream()
+                .findFirst()
+                .orElseThrow(() -> new PromiseBrokenException(standby + " is no standby any more"));
     }
 
     private long heldNumber() {
@@ -194,15 +244,21 @@ final class BackedUpVolume {
 
     /** Reads its newest snapshot: a standby cannot be attached. */
     private void requireStandby(Content expected) throws InterruptedException {
-        SnapshotView newest = orders.ask("list of snapshots", () -> cluster.admin().snapshots(standby)).stream()
-                .filter(each -> each.state() == Snapshot.State.READY)
-                .max(Comparator.comparingLong(SnapshotView::id))
-                .orElseThrow(() -> new PromiseBrokenException(standby + " has lost its snapshot"));
+        SnapshotView newest =
+                orders.ask("list of snapshots", () -> cluster.admin().snapshots(standby)).stream()
+                        .filter(each -> each.state() == Snapshot.State.READY)
+                        .max(Comparator.comparingLong(SnapshotView::id))
+                        .orElseThrow(
+                                () ->
+                                        new PromiseBrokenException(
+                                                standby + " has lost its snapshot"));
         contents.require(new SnapshotName(standby, newest.name()), expected);
     }
 
     private void deleteStandby() throws InterruptedException {
-        orders.carryOut("request to stop the standby", again -> api.standbys().forEach(each -> api.stopStandby(each.id())));
+        orders.carryOut(
+                "request to stop the standby",
+                again -> api.standbys().forEach(each -> api.stopStandby(each.id())));
         administrator.deleteVolume(standby);
     }
 
@@ -211,7 +267,9 @@ final class BackedUpVolume {
     }
 
     private void await(String what, Cluster.Condition condition) throws InterruptedException {
-        cluster.await(what, () -> {
+        cluster.await(
+                what,
+                () -> {
                     worker.requireAlive();
                     return condition.holds();
                 },

@@ -21,6 +21,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+
 /** Writes and compares small volumes that have blocks in every placement group. Blocks. */
 final class Contents implements AutoCloseable {
     private static final String GATEWAY = "inventory";
@@ -52,10 +53,13 @@ final class Contents implements AutoCloseable {
 
     Contents(Cluster cluster) throws InterruptedException {
         this.cluster = cluster;
-        this.client = FutureFailure.await(MirachClients.connect(
-                MirachClientConfig.of(cluster.endpoints(), GATEWAY, "chaos", "chaos")
-                        .with(cluster.credentialsOf(GATEWAY))
-                        .withRequestTimeout(Cluster.LIMIT)));
+        this.client =
+                FutureFailure.await(
+                        MirachClients.connect(
+                                MirachClientConfig.of(
+                                                cluster.endpoints(), GATEWAY, "chaos", "chaos")
+                                        .with(cluster.credentialsOf(GATEWAY))
+                                        .withRequestTimeout(Cluster.LIMIT)));
     }
 
     void create(String volume) throws InterruptedException {
@@ -64,7 +68,8 @@ final class Contents implements AutoCloseable {
     }
 
     void write(String name, Content content) throws InterruptedException {
-        AttachedVolume volume = FutureFailure.await(client.attach(name, Attachment.Mode.READ_WRITE));
+        AttachedVolume volume =
+                FutureFailure.await(client.attach(name, Attachment.Mode.READ_WRITE));
         byte[] bytes = content.bytes();
         int length = content == Content.CLONED ? Block.BYTES : SIZE_BYTES;
         List<CompletableFuture<Void>> writes = new ArrayList<>();
@@ -78,7 +83,8 @@ final class Contents implements AutoCloseable {
     }
 
     void require(String name, Content expected) throws InterruptedException {
-        AttachedVolume volume = FutureFailure.await(client.attach(name, Attachment.Mode.READ_WRITE));
+        AttachedVolume volume =
+                FutureFailure.await(client.attach(name, Attachment.Mode.READ_WRITE));
         require(name, volume, expected);
         FutureFailure.await(volume.detach());
     }
@@ -89,12 +95,14 @@ final class Contents implements AutoCloseable {
         }
     }
 
-    private static void require(String name, VolumeIo volume, Content expected) throws InterruptedException {
+    private static void require(String name, VolumeIo volume, Content expected)
+            throws InterruptedException {
         ByteBuf read = FutureFailure.await(volume.read(0, SIZE_BYTES));
         int wrong = Arrays.mismatch(ByteBufUtil.getBytes(read), expected.bytes());
         read.release();
         if (wrong >= 0) {
-            throw new PromiseBrokenException(name + " differs from its content " + expected + " at byte " + wrong);
+            throw new PromiseBrokenException(
+                    name + " differs from its content " + expected + " at byte " + wrong);
         }
     }
 

@@ -23,6 +23,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+
 /**
  * Snapshots, a clone, a lock, a host mapping, backups and a standby, for one recovery. The public
  * methods are its steps, in order. Confined to one thread.
@@ -50,11 +51,23 @@ public final class Inventory implements AutoCloseable {
     private long divergedAtMs;
 
     /** What no recovery may change of a snapshot. */
-    private record Listed(SnapshotName name, long id, long createdAtMs, Protection protection,
-            List<String> clones, boolean scheduled, boolean volumeDeleted) {
+    private record Listed(
+            SnapshotName name,
+            long id,
+            long createdAtMs,
+            Protection protection,
+            List<String> clones,
+            boolean scheduled,
+            boolean volumeDeleted) {
         static Listed of(SnapshotView view) {
-            return new Listed(new SnapshotName(view.volume(), view.name()), view.id(), view.createdAtMs(),
-                    view.protection(), view.clones(), view.scheduled(), view.volumeDeleted());
+            return new Listed(
+                    new SnapshotName(view.volume(), view.name()),
+                    view.id(),
+                    view.createdAtMs(),
+                    view.protection(),
+                    view.clones(),
+                    view.scheduled(),
+                    view.volumeDeleted());
         }
     }
 
@@ -75,10 +88,18 @@ public final class Inventory implements AutoCloseable {
         if (snapshots().stream().noneMatch(each -> each.name().equals(LOCKED))) {
             contents.create(LOCKED.volume());
             administrator.take(LOCKED, () -> {});
-            orders.carryOut("lock", again -> admin.protectSnapshot(LOCKED,
-                    new ProtectSnapshotRequest(true, Optional.empty(), Optional.of(YEAR_MS))));
-            orders.carryOut("deletion",
-                    again -> new PlatformClient(admin).deleteKeepingSnapshots(LOCKED.volume(), true));
+            orders.carryOut(
+                    "lock",
+                    again ->
+                            admin.protectSnapshot(
+                                    LOCKED,
+                                    new ProtectSnapshotRequest(
+                                            true, Optional.empty(), Optional.of(YEAR_MS))));
+            orders.carryOut(
+                    "deletion",
+                    again ->
+                            new PlatformClient(admin)
+                                    .deleteKeepingSnapshots(LOCKED.volume(), true));
         }
         contents.create(volume);
         administrator.take(first, () -> {});
@@ -101,7 +122,8 @@ public final class Inventory implements AutoCloseable {
     public void checkSurvived() throws InterruptedException {
         // A host must not continue on blocks that may have gone back in time.
         if (!orders.ask("list of hosts", () -> admin.volume(clone).hosts()).isEmpty()) {
-            throw new PromiseBrokenException("the recovery has left " + clone + " mapped to a host");
+            throw new PromiseBrokenException(
+                    "the recovery has left " + clone + " mapped to a host");
         }
         checkSnapshots(beforeLoss);
         contents.require(volume, Content.BEFORE_LOSS);
@@ -122,8 +144,10 @@ public final class Inventory implements AutoCloseable {
 
     /** Before the recovery is ended. */
     public void checkHeld() throws InterruptedException {
-        long overdueAtMs = divergedAtMs + (SNAPSHOTS_PAST_RETENTION - 1) * SnapshotSchedule.MIN_EVERY_MS;
-        cluster.await("the snapshot schedule to continue",
+        long overdueAtMs =
+                divergedAtMs + (SNAPSHOTS_PAST_RETENTION - 1) * SnapshotSchedule.MIN_EVERY_MS;
+        cluster.await(
+                "the snapshot schedule to continue",
                 () -> scheduled().stream().anyMatch(each -> each.createdAtMs() >= overdueAtMs));
         backups.checkHeld();
         checkSnapshots(beforeLoss);
@@ -131,7 +155,8 @@ public final class Inventory implements AutoCloseable {
 
     /** After it is ended. This also proves that only the recovery has held things. */
     public void checkReleased() throws InterruptedException {
-        cluster.await("the scheduled snapshots from before the recovery to expire",
+        cluster.await(
+                "the scheduled snapshots from before the recovery to expire",
                 () -> Collections.disjoint(scheduled(), beforeLoss));
         backups.checkReleased();
         checkSnapshots(beforeLoss.stream().filter(each -> !each.scheduled()).toList());
@@ -155,7 +180,8 @@ public final class Inventory implements AutoCloseable {
         List<Listed> found = snapshots();
         for (Listed each : expected) {
             if (!found.contains(each)) {
-                throw new PromiseBrokenException("the recovery has lost or changed " + each + "; there are " + found);
+                throw new PromiseBrokenException(
+                        "the recovery has lost or changed " + each + "; there are " + found);
             }
             if (each.scheduled() && each.name().volume().equals(volume)) {
                 contents.require(each.name(), Content.BEFORE_LOSS);
@@ -176,18 +202,31 @@ public final class Inventory implements AutoCloseable {
     }
 
     private List<Listed> scheduled() throws InterruptedException {
-        return snapshots().stream().filter(each -> each.scheduled() && each.name().volume().equals(volume)).toList();
+        return snapshots().stream()
+                .filter(each -> each.scheduled() && each.name().volume().equals(volume))
+                .toList();
     }
 
     private void schedule(long periodMs) throws InterruptedException {
-        SnapshotSchedule schedule = new SnapshotSchedule(List.of(new SnapshotSchedule.Rule(periodMs, periodMs)));
-        orders.carryOut("schedule", again -> admin.schedule(volume, new ScheduleRequest(Optional.of(schedule))));
+        SnapshotSchedule schedule =
+                new SnapshotSchedule(List.of(new SnapshotSchedule.Rule(periodMs, periodMs)));
+        orders.carryOut(
+                "schedule",
+                again -> admin.schedule(volume, new ScheduleRequest(Optional.of(schedule))));
     }
 
     /** Returns once the gateway has attached the clone for the host. */
     private void map() throws InterruptedException {
-        HostOrderRequest request = new HostOrderRequest(HOST, List.of(backups.gateway()), Attachment.Mode.READ_WRITE, List.of(), false);
-        orders.carryOut("host mapping", again -> new HostClient(admin).order(clone, request, Duration.ofSeconds(20)));
+        HostOrderRequest request =
+                new HostOrderRequest(
+                        HOST,
+                        List.of(backups.gateway()),
+                        Attachment.Mode.READ_WRITE,
+                        List.of(),
+                        false);
+        orders.carryOut(
+                "host mapping",
+                again -> new HostClient(admin).order(clone, request, Duration.ofSeconds(20)));
     }
 
     @Override
