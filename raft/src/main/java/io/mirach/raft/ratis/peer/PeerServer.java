@@ -53,8 +53,6 @@ final class PeerServer {
     private static final long IDLE_SECONDS = 10;
     // Requests of one connection that wait for those threads; beyond it nothing more is read.
     private static final int MAX_WAITING = 256;
-    // A follower that keeps up may be so far behind the quorum.
-    private static final int RECENT_ENTRIES = 16;
     // A smaller entry holds no whole block, and may free many.
     private static final int BULKY_BYTES = 4096;
 
@@ -431,7 +429,7 @@ final class PeerServer {
     }
 
     private static boolean isBacklog(AppendEntriesRequestProto request) {
-        return request.getLeaderCommit() - request.getEntries(0).getIndex() >= RECENT_ENTRIES
+        return ToldCommits.isFarBehind(request)
                 && request.getEntriesList().stream()
                         .anyMatch(entry -> entry.getSerializedSize() >= BULKY_BYTES);
     }

@@ -11,6 +11,8 @@ import org.apache.ratis.server.leader.FollowerInfo;
  */
 final class ToldCommits {
     private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+    // A follower that keeps up may be so far behind the quorum.
+    private static final int RECENT_ENTRIES = 16;
 
     private long toldNanos = System.nanoTime() - INTERVAL_NANOS;
     private long told;
@@ -34,16 +36,32 @@ final class ToldCommits {
         return true;
     }
 
-    /** Leaves out what the follower needs not know, also how far the others are. */
+    /**
+     * Whether the group committed a request's entries long before. The leader's commit in it cannot
+     * tell: Ratis lowers that to the request's last entry.
+     */
+    static boolean isFarBehind(AppendEntriesRequestProto request) {
+        for (int i = 0; i < request.getCommitInfosCount() && request.getEntriesCount() > 0; i++) {
+            if (request.getCommitInfos(i).getCommitIndex() - request.getEntries(0).getIndex()
+                    >= RECENT_ENTRIES) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /**
+     * Leaves out what the follower needs not know. Only one far behind hears how far the others
+     * are.
+     */
     AppendEntriesRequestProto trim(AppendEntriesRequestProto request) {
         long now = System.nanoTime();
         if (request.getEntriesCount() == 0 || now - toldNanos >= INTERVAL_NANOS) {
             toldNanos = now;
             told = request.getLeaderCommit();
         }
-        return request.toBuilder()
-                .clearCommitInfos()
-                .setLeaderCommit(Math.min(told, request.getLeaderCommit()))
-                .build();
+        AppendEntriesRequestProto.Builder trimmed =
+                request.toBuilder().setLeaderCommit(Math.min(told, request.getLeaderCommit()));
+        return (isFarBehind(request) ? trimmed : trimmed.clearCommitInfos()).build();
     }
 }

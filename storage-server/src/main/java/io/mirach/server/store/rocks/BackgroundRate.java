@@ -92,7 +92,7 @@ public final class BackgroundRate implements AutoCloseable {
     }
 
     private long bytesPerSecond() {
-        if (waiting > 0 || freeSpace.isScarce()) {
+        if (waiting > 0 || freeSpace.isShort()) {
             return UNLIMITED;
         }
         return slow
