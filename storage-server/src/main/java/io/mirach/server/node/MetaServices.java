@@ -106,9 +106,7 @@ final class MetaServices implements MetadataStateMachine.Listener {
                         threads.history);
         MissedDeletions missedDeletions =
                 new MissedDeletions(
-                        links.map()::image,
-                        meta::ready,
-                        survey::ask,
+                        meta::state, groupOrders::volumes,
                         groupOrders::log,
                         System::nanoTime);
         this.leadership =

@@ -1,5 +1,7 @@
 package io.mirach.server.maintenance;
 
+import io.mirach.server.metadata.MetaRecovery;
+import io.mirach.server.chunk.HeldVolumes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.ClusterImage;
@@ -31,27 +33,34 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A group that was recovered holds volumes 1 to 4; the map has volume 1. */
+/** A group holds volumes 1 to 4; the map has volume 1, and has deleted the others. */
 class MissedDeletionsTest {
     private static final PlacementGroupId PG = new PlacementGroupId(1);
     private static final UUID RECOVERED = new UUID(9, 9);
 
     private final List<GroupOrder> orders = new ArrayList<>();
     private MetaState state = MetaFixtures.after(MetaFixtures.form());
-    private CompletableFuture<Void> ready = CompletableFuture.completedFuture(null);
     private long held = 4;
     private boolean refuses;
     private long nanos;
     private final MissedDeletions deletions =
             new MissedDeletions(
-                    this::image, () -> ready, (i, groups) -> answer(), this::log, () -> nanos);
+                    () -> state, this::answer, this::log, () -> nanos);
 
     @BeforeEach
-    void recover() {
+    void createAndDelete() {
         change(new GroupCommand.ActivateGroup(PG));
         change(MetaFixtures.create("vm1"));
         change(new VolumeCommand.VolumeOpened(new VolumeId(1)));
-        PlacementGroup group = image().placementGroups().get(PG);
+        for (int id = 2; id <= 4; id++) {
+change(MetaFixtures.create("vm" + id));
+change(new VolumeCommand.DeleteVolume(new VolumeId(id)));
+change(new VolumeCommand.VolumeDropped(new VolumeId(id)));
+}
+}
+
+private void recover() {
+PlacementGroup group = image().placementGroups().get(PG);
         change(
                 new GroupCommand.RecoverGroup(
                         PG,
@@ -74,17 +83,13 @@ class MissedDeletionsTest {
         return state.image().orElseThrow();
     }
 
-    private CompletableFuture<StoredBytes> answer() {
-        List<StoredBytes.OfVolume> volumes =
-                LongStream.rangeClosed(1, held)
-                        .mapToObj(
-                                id -> new StoredBytes.OfVolume(new VolumeId(id), StoredShares.NONE))
-                        .toList();
-        return CompletableFuture.completedFuture(
-                new StoredBytes(List.of(new StoredBytes.OfGroup(PG, volumes))));
-    }
+    /** One volume on each page. */
+private CompletableFuture<HeldVolumes> answer(HeldVolumes.Query query) {
+long id = query.after() + 1;
+return CompletableFuture.completedFuture(new HeldVolumes(List.of(new HeldVolumes.Entry(new VolumeId(id), -1, null)), id < held));
+}
 
-    private CompletableFuture<Void> log(GroupOrder order) {
+private CompletableFuture<Void> log(GroupOrder order) {
         orders.add(order);
         return refuses
                 ? CompletableFuture.failedFuture(new MirachException(ErrorCode.CONFLICT, "cloned"))
@@ -92,7 +97,11 @@ class MissedDeletionsTest {
     }
 
     private void tend() {
-        nanos += Duration.ofMinutes(1).toNanos();
+        tendAfter(60);
+}
+
+private void tendAfter(int seconds) {
+nanos += Duration.ofSeconds(seconds).toNanos();
         LeaderView leader =
                 new LeaderView(
                         MetaFixtures.dir(1),
@@ -133,24 +142,47 @@ class MissedDeletionsTest {
         assertThat(orders).hasSize(4).endsWith(drop(2));
     }
 
-    /** Another leader may have created it, of which this one does not know yet. */
     @Test
-    void aVolumeThatComesIntoTheMapBeforeThisNodeIsKnownToLeadStays() {
-        ready = new CompletableFuture<>();
-        held = 2;
-        tend();
-        change(MetaFixtures.create("vm2"));
-        ready.complete(null);
-        assertThat(orders).isEmpty();
-        ready = CompletableFuture.failedFuture(MirachException.notLeader(Optional.empty()));
-        held = 3;
-        tend();
-        assertThat(orders).isEmpty();
-    }
+void volumesThatALaggingMapHasNotHeardOfStay() {
+held = 6;
+tend();
+assertThat(orders).containsExactly(drop(4), drop(3), drop(2));
+}
 
-    @Test
+@Test
+void aRecoveredMapDropsNothingBeforeItHasTakenStock() {
+state = new MetaState(state.image(), state.counters(), state.level(), state.receipts(), state.security(), state.audit(),
+Optional.of(new MetaRecovery("node", 1, false, Optional.empty(), Map.of())), state.backups());
+tend();
+assertThat(orders).isEmpty();
+}
+
+@Test
+void aVolumeThatComesBackSoonAfterItsDeletionIsDroppedWithinAMinute() {
+held = 1;
+tend();
+held = 2;
+tend();
+assertThat(orders).containsExactly(drop(2));
+}
+
+@Test
+void aRevivedCloneIsDroppedWithinSecondsIfItsParentWaits() {
+held = 1;
+tend();
+held = 2;
+change(new VolumeCommand.DeleteVolume(new VolumeId(1)));
+tendAfter(1);
+assertThat(orders).isEmpty();
+tendAfter(5);
+tendAfter(5);
+assertThat(orders).containsExactly(drop(2));
+}
+
+@Test
     void whatAVolumeOfTheMapStillRestsOnIsCopiedFirst() {
-        refuses = true;
+        recover();
+refuses = true;
         held = 2;
         tend();
         assertThat(orders).containsExactly(drop(2), new GroupOrder.Flatten(PG, new VolumeId(1)));

@@ -1,5 +1,6 @@
 package io.mirach.server.node;
 
+import io.mirach.server.chunk.HeldVolumes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.admin.VerificationView;
@@ -164,11 +165,7 @@ class ClusterAtRestTest {
                                 meta::propose,
                                 Duration.ofDays(7),
                                 () -> nanos()),
-                        new MissedDeletions(
-                                map::image,
-                                meta::ready,
-                                (asked, groups) -> CompletableFuture.completedFuture(held(groups)),
-                                this::order,
+                        new MissedDeletions(meta::state, query -> CompletableFuture.completedFuture(new HeldVolumes(List.of(new HeldVolumes.Entry(VM1, -1, null)), false)),this::order,
                                 () -> nanos()),
                         new SealTerms(() -> nanos()),
                         new InProcessCluster(folder, 1).config(0),
@@ -187,19 +184,6 @@ class ClusterAtRestTest {
                     .join()
                     .release();
         }
-    }
-
-    private static StoredBytes held(Collection<PlacementGroupId> groups) {
-        return new StoredBytes(
-                groups.stream()
-                        .map(
-                                group ->
-                                        new StoredBytes.OfGroup(
-                                                group,
-                                                List.of(
-                                                        new StoredBytes.OfVolume(
-                                                                VM1, StoredShares.NONE))))
-                        .toList());
     }
 
     private static VerificationView well(PlacementGroup group) {

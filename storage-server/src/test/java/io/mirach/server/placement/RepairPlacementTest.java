@@ -129,7 +129,7 @@ class RepairPlacementTest {
                 cluster.settle();
             }
         }
-        Pool.Domain domain = Pool.Domain.values()[random.nextInt(3)];
+        Pool.Domain domain = List.of(Pool.Domain.values()).get(random.nextInt(3));
         if (cluster.image().nodes().values().stream()
                         .flatMap(node -> domain.of(node).stream())
                         .distinct()
