@@ -95,6 +95,7 @@ public record ErrorView(String code, String detail, String remedy) {
                     STALE_SEQUENCE,
                     CHECKSUM_MISMATCH,
                     DAMAGED_BLOCK,
+                    BLOCK_LOST,
                     INTERNAL ->
                     500;
         };

@@ -91,6 +91,7 @@ public enum ExitCode {
                     STALE_SEQUENCE,
                     CHECKSUM_MISMATCH,
                     DAMAGED_BLOCK,
+                    BLOCK_LOST,
                     STORE_FAILED,
                     KEY_UNAVAILABLE,
                     BACKUP_DAMAGED,

@@ -44,7 +44,7 @@ public enum Status {
             case NO_SPACE -> CAPACITY_EXCEEDED;
             case OUT_OF_RANGE -> OUT_OF_RANGE;
             case READ_ONLY -> WRITE_PROTECTED;
-            case CHECKSUM_MISMATCH, DAMAGED_BLOCK -> changes ? WRITE_FAULT : READ_ERROR;
+            case CHECKSUM_MISMATCH, DAMAGED_BLOCK, BLOCK_LOST -> changes ? WRITE_FAULT : READ_ERROR;
             case FENCED, NOT_ATTACHED, FORBIDDEN, UNAUTHENTICATED, NO_SUCH_VOLUME -> INACCESSIBLE;
             default -> code.handling() == ErrorCode.Handling.FAIL ? INTERNAL_ERROR : PATH_ERROR;
         };

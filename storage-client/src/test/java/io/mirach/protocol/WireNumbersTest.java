@@ -24,7 +24,7 @@ class WireNumbersTest {
                                 + " SNAPSHOT_EXISTS=31 SNAPSHOT_NOT_READY=32 SNAPSHOT_ABORTED=33"
                                 + " TOO_MANY_SNAPSHOTS=34 HAS_SNAPSHOTS=35 HAS_CLONES=36"
                                 + " SNAPSHOT_PROTECTED=37"
-                                + " CHECKSUM_MISMATCH=40 DAMAGED_BLOCK=41 NO_SPACE=42 WOULD_SHRINK=50"
+                                + " CHECKSUM_MISMATCH=40 DAMAGED_BLOCK=41 NO_SPACE=42 BLOCK_LOST=43 WOULD_SHRINK=50"
                                 + " OVER_QUOTA=51 NO_SUCH_PROJECT=52"
                                 + " NOT_INITIALISED=60 ALREADY_INITIALISED=61 WRONG_CLUSTER=62"
                                 + " NO_SUCH_NODE=63 NO_SUCH_PLACEMENT_GROUP=64 NO_SUCH_GATEWAY=65"

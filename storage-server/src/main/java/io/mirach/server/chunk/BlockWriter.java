@@ -12,11 +12,9 @@ import io.mirach.server.store.read.StoredBlock;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.function.IntFunction;
 
@@ -52,7 +50,9 @@ final class BlockWriter {
     // too, the other replicas have a hole there, and this one has a value. Later entries go by
     // that,
     // so the replica may come to differ in more than these blocks.
-    private final Set<BlockAddress> uncertain = new HashSet<>();
+    // That cannot happen with a block that all replicas have lost. The value is the layer of the
+    // damage.
+    private final Map<BlockAddress, LayerId> uncertain = new HashMap<>();
     private ChunkBatch batch;
     private long logIndex;
 
@@ -162,7 +162,13 @@ final class BlockWriter {
     void forget(LayerId layer) {
         extents.forget(layer);
         pending.keySet().removeIf(address -> address.layer().equals(layer));
-        if (uncertain.removeIf(address -> address.layer().equals(layer))) {
+        uncertain
+                .entrySet()
+                .removeIf(
+                        each ->
+                                damageListener.isLost(
+                                        groupId, each.getValue(), each.getKey().block()));
+        if (uncertain.keySet().removeIf(address -> address.layer().equals(layer))) {
             damageListener.mayDiffer(
                     groupId, "damaged blocks of " + layer + " were merged before their repair");
         }
@@ -189,7 +195,7 @@ final class BlockWriter {
                 ByteBuf patched = patchable();
                 boolean damaged = !readBase(volume, block, patched);
                 if (damaged && !write.keepZeroes() && isZero(data, index, length)) {
-                    uncertain.add(new BlockAddress(volume.volume().head(), block));
+                    noteUncertain(volume, block);
                 }
                 patched.setBytes(inBlock, data, index, length);
                 putPatched(volume, block, patched, damaged, write.keepZeroes());
@@ -228,10 +234,17 @@ final class BlockWriter {
         ByteBuf patched = patchable();
         boolean damaged = !readBase(volume, block, patched);
         if (damaged) {
-            uncertain.add(new BlockAddress(volume.volume().head(), block));
+            noteUncertain(volume, block);
         }
         patched.setZero((int) (fromBytes & (Block.BYTES - 1)), (int) (endBytes - fromBytes));
         putPatched(volume, block, patched, damaged, false);
+    }
+
+    private void noteUncertain(VolumeState volume, long block) {
+        LayerId damaged = locate(volume, block).orElseThrow();
+        if (!damageListener.isLost(groupId, damaged, block)) {
+            uncertain.put(new BlockAddress(volume.volume().head(), block), damaged);
+        }
     }
 
     private void zeroBlocks(VolumeState volume, long firstBlock, long endBlock) {

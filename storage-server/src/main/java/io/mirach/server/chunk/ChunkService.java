@@ -419,10 +419,7 @@ public final class ChunkService implements AutoCloseable {
         try {
             return work.get();
         } catch (DamagedBlockException e) {
-            group.machine()
-                    .damageListener()
-                    .damaged(group.machine().groupId(), e.layer(), e.block(), e.getMessage());
-            throw new MirachException(ErrorCode.DAMAGED_BLOCK, e.getMessage(), e);
+            throw group.machine().refusal(e);
         } catch (StoreException e) {
             if (!groups.contains(group)) {
                 throw new MirachException(

@@ -1,7 +1,9 @@
 package io.mirach.server.chunk;
 
 import io.mirach.model.LayerId;
+import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
 import io.mirach.protocol.data.WriteIdentity;
 import io.mirach.raft.EntryPlace;
 import io.mirach.raft.LogPosition;
@@ -15,7 +17,9 @@ import io.mirach.server.store.copy.BlockCopy;
 import io.mirach.server.store.copy.CopyReceiver;
 import io.mirach.server.store.copy.CopySource;
 import io.mirach.server.store.copy.StateExport;
+import io.mirach.server.store.failure.DamagedBlockException;
 import io.mirach.server.store.failure.StoreException;
+import io.mirach.server.store.format.LayerRecord;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;
 import java.util.List;
@@ -106,6 +110,17 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
     /** Who is to be told of this replica's damage. */
     public DamageListener damageListener() {
         return damageListener;
+    }
+
+    /** Reports a block that a client's read has met; returns the answer to that read. */
+    MirachException refusal(DamagedBlockException e) {
+        damageListener.damaged(groupId, e.layer(), e.block(), e.getMessage());
+        return new MirachException(
+                damageListener.isLost(groupId, e.layer(), e.block())
+                        ? ErrorCode.BLOCK_LOST
+                        : ErrorCode.DAMAGED_BLOCK,
+                e.getMessage(),
+                e);
     }
 
     @Override
@@ -231,6 +246,11 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
     /** Whether the group has a layer, as of the newest entry applied; for any thread. */
     public boolean hasLayer(LayerId layer) {
         return tables.layer(layer).isPresent();
+    }
+
+    /** Whose a layer is, as of the newest entry applied; empty if it is gone. For any thread. */
+    public Optional<VolumeId> volumeOf(LayerId layer) {
+        return tables.layer(layer).map(LayerRecord::volume);
     }
 
     /** See {@link ChunkStore#holdGarbageCollection}; for any thread. */

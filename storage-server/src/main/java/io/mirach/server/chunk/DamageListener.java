@@ -16,4 +16,14 @@ public interface DamageListener {
      * even once the damage is repaired: it is to be rebuilt.
      */
     void mayDiffer(UUID groupId, String why);
+
+    /** Whether this replica is known to have blocks that no other can repair. */
+    default boolean hasLostBlocks(UUID groupId) {
+        return false;
+    }
+
+    /** Whether a block is one of those. */
+    default boolean isLost(UUID groupId, LayerId layer, long block) {
+        return false;
+    }
 }

@@ -1,7 +1,10 @@
 package io.mirach.server.cluster;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
 import io.mirach.model.StorageNode;
+import io.mirach.model.VolumeId;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.raft.Salvage;
@@ -302,20 +305,34 @@ public record NodeHeartbeat(
      * @param blocks not intact and not repaired yet, as far as they are known
      * @param repaired blocks repaired since the node started
      * @param beyondRepair why the replica is to be made anew
+     * @param lost what no replica can repair; not counted in {@code blocks}
      */
-    public record Damage(int blocks, long repaired, Optional<String> beyondRepair) {
+    public record Damage(
+            int blocks,
+            long repaired,
+            Optional<String> beyondRepair,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
+                    List<Lost> lost) {
         public static final Damage NONE = new Damage(0, 0, Optional.empty());
 
         public Damage {
             Objects.requireNonNull(beyondRepair, "beyondRepair");
+            lost = List.copyOf(lost);
         }
+
+        public Damage(int blocks, long repaired, Optional<String> beyondRepair) {
+            this(blocks, repaired, beyondRepair, List.of());
+        }
+
+        /** The lost blocks of one volume and its snapshots, as far as they are known. */
+        public record Lost(VolumeId volume, int blocks, long firstBlock) {}
 
         /** The same, and to be made anew; the node's own reason counts. */
         public Damage beyondRepair(String why) {
-            return new Damage(blocks, repaired, beyondRepair.or(() -> Optional.of(why)));
+            return new Damage(blocks, repaired, beyondRepair.or(() -> Optional.of(why)), lost);
         }
 
-        /** 0 only if all is well. */
+        /** 0 only if nothing is left to repair. */
         public int weight() {
             return blocks + (beyondRepair.isPresent() ? 1 : 0);
         }

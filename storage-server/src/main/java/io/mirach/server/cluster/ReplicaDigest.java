@@ -9,7 +9,7 @@ import java.util.UUID;
  * The answer to DIGEST: what a replica of the receiver's holds as of an order's entry.
  *
  * @param index of that entry; of the newest one applied, if nothing is known of the order
- * @param sha256 in hex; empty unless done
+ * @param sha256 in hex; empty unless read to the end. It leaves out damaged blocks
  * @param doneBlocks read and found intact
  * @param totalBlocks of the whole state; 0 until they are counted, and in pieces after the first
  * @param bytes hashed
@@ -29,7 +29,7 @@ public record ReplicaDigest(
     public enum State {
         RUNNING,
         DONE,
-        /** Something is not intact, so there is nothing to compare. */
+        /** Something is not intact. */
         DAMAGED,
         /** Given up. */
         FAILED,
@@ -64,5 +64,11 @@ public record ReplicaDigest(
             long bytes,
             String detail) {
         this(state, index, sha256, doneBlocks, totalBlocks, bytes, detail, OptionalLong.empty());
+    }
+
+    /** The same without its damage. */
+    public ReplicaDigest asDone() {
+        return new ReplicaDigest(
+                State.DONE, index, sha256, doneBlocks, totalBlocks, bytes, "", nextExtent);
     }
 }

@@ -8,6 +8,7 @@ import io.mirach.raft.ReplicaStatus;
 import io.mirach.raft.ReplicatedLog;
 import io.mirach.raft.ReplicatedLog.LogPin;
 import io.mirach.server.chunk.ChunkStateMachine;
+import io.mirach.server.chunk.DamageListener;
 import io.mirach.server.maintenance.BackfillMessages.AskNeed;
 import io.mirach.server.maintenance.BackfillMessages.Close;
 import io.mirach.server.maintenance.BackfillMessages.Need;
@@ -217,7 +218,13 @@ final class BackfillSource {
         }
         Pages pages =
                 new Pages(
-                        request -> new StatePage(new byte[0], copy.answer(request, allocator)),
+                        request ->
+                                new StatePage(
+                                        new byte[0],
+                                        copy.answer(
+                                                request,
+                                                allocator,
+                                                found -> passOrFail(log.groupId(), found))),
                         copy::close);
         return new RoundOpened(
                 add(new SourceSession(log, order.replica(), pages, pin)),
@@ -225,6 +232,18 @@ final class BackfillSource {
                 log.status().configurationIndex(),
                 copy.bytes(),
                 copy.opening());
+    }
+
+    /**
+     * A copy waits for the repair of a block, unless the group has blocks that no repair will bring
+     * back.
+     */
+    private void passOrFail(UUID group, DamagedBlockException found) {
+        DamageListener damage = machine(group).damageListener();
+        if (!damage.hasLostBlocks(group)) {
+            throw found;
+        }
+        damage.damaged(group, found.layer(), found.block(), found.getMessage());
     }
 
     private Opened begin(Open order, ReplicatedLog<?> log, LogPin pin) {

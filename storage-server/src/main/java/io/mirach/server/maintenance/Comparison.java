@@ -125,9 +125,13 @@ final class Comparison {
         return view;
     }
 
+    /** See {@link DigestPiece}. */
+    static int series(Proof.Kind kind) {
+        return kind.ordinal();
+    }
+
     private void compareNext() {
-        DigestPiece piece =
-                new DigestPiece(proof.kind().ordinal(), nextExtent, means.pieceBlocks());
+        DigestPiece piece = new DigestPiece(series(proof.kind()), nextExtent, means.pieceBlocks());
         CompletableFuture<Verification.Outcome> found =
                 means.pieces()
                         .compare(

@@ -143,7 +143,7 @@ final class DigestJob {
             tell(ReplicaDigest.State.DONE, digest.end(), "", next);
         } else {
             String count = damagedBlocks == 1 ? "" : damagedBlocks + " blocks, the first of them: ";
-            tell(ReplicaDigest.State.DAMAGED, "", count + firstDamage, next);
+            tell(ReplicaDigest.State.DAMAGED, digest.end(), count + firstDamage, next);
         }
     }
 

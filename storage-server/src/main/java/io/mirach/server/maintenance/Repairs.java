@@ -1,10 +1,9 @@
 package io.mirach.server.maintenance;
 
 import io.mirach.model.LayerId;
+import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
-import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
-import io.mirach.protocol.Opcode;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.raft.ReplicatedLog;
 import io.mirach.server.chunk.ChunkStateMachine;
@@ -12,15 +11,14 @@ import io.mirach.server.chunk.DamageListener;
 import io.mirach.server.chunk.Repair;
 import io.mirach.server.cluster.NodeHeartbeat;
 import io.mirach.server.cluster.StoredBytesSurvey;
+import io.mirach.server.maintenance.ReplicaDamage.BlockAddress;
 import io.mirach.server.store.copy.BlockCopy;
 import io.mirach.server.store.failure.DamagedBlockException;
 import io.mirach.server.store.failure.StoreException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -42,14 +40,15 @@ import org.slf4j.LoggerFactory;
  * Remembers what is damaged in a data dir's replicas, and puts it right by copies from the others.
  * Until then a damaged block is not served here, and a replica that has one hands leadership to one
  * that has none. A copy shows which entries it is as of, and is used only where it is certain that
- * no entry in between changed the block. Thread-safe; never blocks its caller.
+ * no entry in between changed the block. A block is <b>lost</b> while a quorum has it damaged and
+ * no replica offers a copy. Thread-safe; never blocks its caller.
  */
 public final class Repairs implements DamageListener, AutoCloseable {
     /** So many damaged blocks of one replica are remembered; one with more is to be made anew. */
     public static final int MAX_BLOCKS = 1_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(Repairs.class);
-    private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(5);
+    private static final long LOST_RETRY_MS = 10_000;
     private static final long APPLY_TIMEOUT_MS = 5_000;
     private static final int MAX_COPIES = 5;
     private static final long FIRST_RETRY_MS = 500;
@@ -68,24 +67,10 @@ public final class Repairs implements DamageListener, AutoCloseable {
         Optional<Held> find(UUID raftGroupId);
     }
 
-    private record BlockAddress(LayerId layer, long block) {}
-
-    /** What is known of one replica. Guarded by the outer object. */
-    private static final class Damage {
-        final Map<BlockAddress, String> blocks = new LinkedHashMap<>();
-        Optional<String> beyondRepair = Optional.empty();
-        final Set<BlockAddress> replaced = new LinkedHashSet<>();
-        long repaired;
-        boolean underWay;
-        long retryMs = FIRST_RETRY_MS;
-        long handedOverNanos = System.nanoTime() - HAND_OVER_NANOS;
-    }
-
     private final Replicas replicas;
-    private final StoredBytesSurvey.Channel channel;
-    private final Function<UUID, Optional<String>> addressOfDataDir;
+    private final RepairPeers peers;
     private final ByteBufAllocator allocator;
-    private final Map<UUID, Damage> damages = new HashMap<>();
+    private final Map<UUID, ReplicaDamage> damages = new HashMap<>();
     private final ScheduledExecutorService thread = thread("mirach-repair");
     // Its own: two nodes that ask each other must not wait for each other.
     private final ScheduledExecutorService sourceThread = thread("mirach-repair-source");
@@ -99,8 +84,7 @@ public final class Repairs implements DamageListener, AutoCloseable {
             Function<UUID, Optional<String>> addressOfDataDir,
             ByteBufAllocator allocator) {
         this.replicas = replicas;
-        this.channel = channel;
-        this.addressOfDataDir = addressOfDataDir;
+        this.peers = new RepairPeers(channel, addressOfDataDir, allocator);
         this.allocator = allocator;
     }
 
@@ -117,17 +101,17 @@ public final class Repairs implements DamageListener, AutoCloseable {
 
     @Override
     public synchronized void damaged(UUID groupId, LayerId layer, long block, String how) {
-        Damage damage = damages.computeIfAbsent(groupId, id -> new Damage());
+        ReplicaDamage damage = damages.computeIfAbsent(groupId, id -> new ReplicaDamage());
         BlockAddress address = new BlockAddress(layer, block);
-        if (damage.blocks.containsKey(address)) {
+        if (damage.blocks.contains(address) || damage.lost.containsKey(address)) {
             return;
         }
         if (damage.blocks.size() >= MAX_BLOCKS) {
-            beyondRepair(groupId, damage, "more than " + MAX_BLOCKS + " blocks are damaged");
+            damage.overflowed = true;
             return;
         }
-        damage.blocks.put(address, how);
-        if (damage.blocks.size() <= MAX_LOGGED) {
+        damage.blocks.add(address);
+        if (damage.blocks.size() + damage.lost.size() <= MAX_LOGGED) {
             LOG.error(
                     "Block {} of {} in group {} is damaged here and not served until it is"
                             + " repaired from another replica; the disk may be failing: {}",
@@ -147,16 +131,16 @@ public final class Repairs implements DamageListener, AutoCloseable {
     public synchronized void recordsDamaged(UUID groupId, String how) {
         beyondRepair(
                 groupId,
-                damages.computeIfAbsent(groupId, id -> new Damage()),
+                damages.computeIfAbsent(groupId, id -> new ReplicaDamage()),
                 "records cannot be read: " + how);
     }
 
     @Override
     public synchronized void mayDiffer(UUID groupId, String why) {
-        beyondRepair(groupId, damages.computeIfAbsent(groupId, id -> new Damage()), why);
+        beyondRepair(groupId, damages.computeIfAbsent(groupId, id -> new ReplicaDamage()), why);
     }
 
-    private static void beyondRepair(UUID groupId, Damage damage, String because) {
+    private static void beyondRepair(UUID groupId, ReplicaDamage damage, String because) {
         if (damage.beyondRepair.isEmpty()) {
             damage.beyondRepair = Optional.of(because);
             LOG.error("The replica of {} here is to be made anew: {}", groupId, because);
@@ -170,16 +154,39 @@ public final class Repairs implements DamageListener, AutoCloseable {
 
     /** How a replica of this node is. */
     public synchronized NodeHeartbeat.Damage damageOf(UUID groupId) {
-        Damage damage = damages.get(groupId);
-        return damage == null
-                ? NodeHeartbeat.Damage.NONE
-                : new NodeHeartbeat.Damage(
-                        damage.blocks.size(), damage.repaired, damage.beyondRepair);
+        ReplicaDamage damage = damages.get(groupId);
+        return damage == null ? NodeHeartbeat.Damage.NONE : damage.report();
     }
 
     private synchronized Set<BlockAddress> blocks(UUID groupId) {
-        Damage damage = damages.get(groupId);
-        return damage == null ? Set.of() : new LinkedHashSet<>(damage.blocks.keySet());
+        ReplicaDamage damage = damages.get(groupId);
+        return damage == null ? Set.of() : new LinkedHashSet<>(damage.blocks);
+    }
+
+    @Override
+    public boolean hasLostBlocks(UUID groupId) {
+        return lostCount(groupId) > 0;
+    }
+
+    private synchronized int lostCount(UUID groupId) {
+        return damages.containsKey(groupId) ? damages.get(groupId).lost.size() : 0;
+    }
+
+    @Override
+    public synchronized boolean isLost(UUID groupId, LayerId layer, long block) {
+        return damages.containsKey(groupId)
+                && damages.get(groupId).lost.containsKey(new BlockAddress(layer, block));
+    }
+
+    /** After an attempt to repair. A rebuild would not bring lost blocks back. */
+    private synchronized void judgeOverflow(UUID groupId) {
+        ReplicaDamage damage = damages.get(groupId);
+        if (damage != null && damage.overflowed) {
+            damage.overflowed = false;
+            if (damage.lost.isEmpty()) {
+                beyondRepair(groupId, damage, "more than " + MAX_BLOCKS + " blocks are damaged");
+            }
+        }
     }
 
     // ---- The other side ----
@@ -205,33 +212,58 @@ public final class Repairs implements DamageListener, AutoCloseable {
         try {
             copy = held.machine().copy(new LayerId(ask.layer()), ask.block());
         } catch (DamagedBlockException e) {
-            damaged(ask.raftGroupId(), e.layer(), e.block(), e.getMessage());
+            // Replicas that have to forget lost blocks would remind each other without end.
+            if (lostCount(ask.raftGroupId()) < MAX_BLOCKS) {
+                damaged(ask.raftGroupId(), e.layer(), e.block(), e.getMessage());
+            }
             copy = Optional.empty();
         } catch (StoreException e) {
             throw new MirachException(ErrorCode.NOT_READY, e.getMessage(), e);
         }
-        return new RepairMessages.Answer(damageOf(ask.raftGroupId()).weight(), copy);
+        return new RepairMessages.Answer(
+                damageOf(ask.raftGroupId()).weight() + lostCount(ask.raftGroupId()), copy);
     }
 
     // ---- On the thread ----
 
     private void repairLater(UUID groupId, long delayMs) {
+        later(() -> ended(groupId, run(groupId, blocks(groupId))), delayMs);
+    }
+
+    private void later(Runnable task, long delayMs) {
         try {
-            thread.schedule(() -> run(groupId), delayMs, TimeUnit.MILLISECONDS);
+            thread.schedule(task, delayMs, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
             LOG.debug("stopping; what is damaged is found again", e);
         }
     }
 
-    private void run(UUID groupId) {
+    /** A replica with a copy may come back, and a lost block may be overwritten or deleted. */
+    private synchronized void retryLostLater(
+            UUID groupId, ReplicaDamage damage, Set<BlockAddress> tried) {
+        boolean progress = !damage.lost.keySet().containsAll(tried);
+        damage.retriesLost = damage.equals(damages.get(groupId)) && !damage.lost.isEmpty();
+        if (damage.retriesLost) {
+            Set<BlockAddress> some = damage.nextLost();
+            later(
+                    () -> {
+                        run(groupId, some);
+                        retryLostLater(groupId, damage, some);
+                    },
+                    progress ? 0 : LOST_RETRY_MS);
+        }
+    }
+
+    /** Returns as {@link #repairAll}. */
+    private String run(UUID groupId, Set<BlockAddress> addresses) {
         String failure = "its replica is not served here";
         try {
             Optional<Held> held = replicas.find(groupId);
             if (held.isPresent()) {
-                failure = repairAll(held.get(), groupId);
+                failure = repairAll(held.get(), groupId, addresses);
             }
         } catch (InterruptedException e) {
-            return;
+            return "";
         } catch (StoreException e) {
             // Closed, to be moved or made anew; or its disk fails.
             failure = e.getMessage();
@@ -239,23 +271,31 @@ public final class Repairs implements DamageListener, AutoCloseable {
             failure = e.toString();
             LOG.error("group {} cannot be repaired yet", groupId, e);
         }
-        ended(groupId, failure);
+        judgeOverflow(groupId);
+        return failure;
     }
 
     /** Returns why something is left; empty if it was only found meanwhile. */
-    private String repairAll(Held held, UUID groupId) throws InterruptedException {
-        held.machine().holdGarbageCollection(true);
+    private String repairAll(Held held, UUID groupId, Set<BlockAddress> addresses)
+            throws InterruptedException {
+        if (!blocks(groupId).isEmpty()) {
+            held.machine().holdGarbageCollection(true);
+        }
         String failure = "";
-        for (BlockAddress address : blocks(groupId)) {
+        Map<UUID, String> silent = new HashMap<>();
+        for (BlockAddress address : addresses) {
             if (!held.machine().hasLayer(address.layer())) {
                 // Merged with another, or deleted: nobody has a copy.
                 repaired(groupId, address, Repair.NO_LAYER, held.dataDir());
                 continue;
             }
-            String why = repair(held, groupId, address);
+            String why = repair(held, groupId, address, silent);
+            judgeOverflow(groupId);
             failure = why.isEmpty() ? failure : why;
         }
-        if (blocks(groupId).isEmpty()) {
+        // A compaction that meets a lost block may cost this replica, so it waits for the others.
+        if (blocks(groupId).isEmpty()
+                && (!hasLostBlocks(groupId) || held.log().status().members().voters().size() > 2)) {
             clear(held, groupId);
         }
         return failure;
@@ -270,7 +310,7 @@ public final class Repairs implements DamageListener, AutoCloseable {
     }
 
     private synchronized List<BlockAddress> replaced(UUID groupId) {
-        Damage damage = damages.get(groupId);
+        ReplicaDamage damage = damages.get(groupId);
         if (damage == null) {
             return List.of();
         }
@@ -280,14 +320,14 @@ public final class Repairs implements DamageListener, AutoCloseable {
     }
 
     private synchronized void ended(UUID groupId, String failure) {
-        Damage damage = damages.get(groupId);
+        ReplicaDamage damage = damages.get(groupId);
         if (damage == null) {
             return;
         }
         if (damage.blocks.isEmpty()) {
             damage.underWay = false;
             LOG.info(
-                    "Group {} has no damaged block here any more; {} were repaired since the start",
+                    "Group {} has no block left to repair here; {} were repaired since the start",
                     groupId,
                     damage.repaired);
             return;
@@ -307,85 +347,74 @@ public final class Repairs implements DamageListener, AutoCloseable {
         damage.retryMs = Math.min(2 * damage.retryMs, LAST_RETRY_MS);
     }
 
-    /** Returns why it is not repaired; empty if it is. */
-    private String repair(Held held, UUID groupId, BlockAddress address)
+    /**
+     * Returns why it is not repaired; empty if it is, or if it is lost.
+     *
+     * @param silent why peers have not answered in this pass; they are not asked again
+     */
+    private String repair(Held held, UUID groupId, BlockAddress address, Map<UUID, String> silent)
             throws InterruptedException {
         String failure = "no other replica is known";
-        for (UUID peer : peers(held)) {
-            for (int copies = 0; copies < MAX_COPIES; copies++) {
+        Set<UUID> damagedOn = new HashSet<>(Set.of(held.dataDir()));
+        boolean offered = false;
+        for (UUID peer : RepairPeers.of(held)) {
+            failure = silent.getOrDefault(peer, failure);
+            for (int copies = 0; copies < MAX_COPIES && !silent.containsKey(peer); copies++) {
                 RepairMessages.Answer answer;
                 try {
-                    answer = ask(held, peer, address);
+                    answer = peers.ask(held, peer, address);
                 } catch (MirachException e) {
                     failure = e.getMessage();
+                    silent.put(peer, failure);
                     break;
                 }
                 if (answer.damagedBlocks() == 0) {
                     handOver(held, groupId, peer);
                 }
                 if (answer.copy().isEmpty()) {
-                    failure = "data dir " + peer + " has no intact copy of block " + address.block;
+                    // Otherwise it only lacks the layer.
+                    if (answer.damagedBlocks() > 0) {
+                        damagedOn.add(peer);
+                    }
+                    failure =
+                            "data dir " + peer + " has no intact copy of block " + address.block();
                     break;
                 }
+                offered = true;
                 Repair outcome = install(held, answer.copy().get());
                 if (outcome != Repair.OUTDATED) {
                     repaired(groupId, address, outcome, peer);
                     return "";
                 }
-                failure = "block " + address.block + " lies where much is written";
+                failure = "block " + address.block() + " lies where much is written";
             }
         }
-        return failure;
-    }
-
-    private static List<UUID> peers(Held held) {
-        ReplicaStatus status = held.log().status();
-        List<UUID> peers = new ArrayList<>();
-        // The leader is the furthest.
-        status.leader().ifPresent(peers::add);
-        status.members().voters().stream().filter(p -> !peers.contains(p)).forEach(peers::add);
-        peers.remove(held.dataDir());
-        return peers;
-    }
-
-    private RepairMessages.Answer ask(Held held, UUID peer, BlockAddress address)
-            throws InterruptedException {
-        String node =
-                addressOfDataDir
-                        .apply(peer)
-                        .orElseThrow(
-                                () ->
-                                        new MirachException(
-                                                ErrorCode.NO_SUCH_NODE,
-                                                "no node holds data dir " + peer));
-        RepairMessages.Ask ask =
-                new RepairMessages.Ask(
-                        peer, held.machine().groupId(), address.layer().value(), address.block());
+        Set<UUID> voters = held.log().status().members().voters();
+        damagedOn.retainAll(voters);
+        if (offered || 2 * damagedOn.size() <= voters.size()) {
+            return failure;
+        }
         try {
-            RepairMessages.Answer answer =
-                    RepairMessages.decode(
-                            channel.request(
-                                            node,
-                                            Opcode.COPY_BLOCK,
-                                            JsonBody.encode(ask, allocator),
-                                            ANSWER_TIMEOUT)
-                                    .get(2 * ANSWER_TIMEOUT.toSeconds(), TimeUnit.SECONDS));
-            boolean other =
-                    answer.copy()
-                            .filter(
-                                    copy ->
-                                            copy.block() != address.block()
-                                                    || !copy.layer().equals(address.layer()))
-                            .isPresent();
-            if (other) {
-                throw new MirachException(ErrorCode.INTERNAL, node + " sent another block");
-            }
-            return answer;
-        } catch (ExecutionException e) {
-            throw new MirachException(
-                    ErrorCode.UNREACHABLE, node + ": " + e.getCause().getMessage(), e);
-        } catch (TimeoutException e) {
-            throw new MirachException(ErrorCode.TIMEOUT, node + " does not answer", e);
+            // It may have been overwritten since.
+            held.machine().copy(address.layer(), address.block());
+            repaired(groupId, address, Repair.NO_LAYER, held.dataDir());
+        } catch (DamagedBlockException e) {
+            held.machine()
+                    .volumeOf(address.layer())
+                    .ifPresent(volume -> lose(groupId, address, volume));
+        }
+        return "";
+    }
+
+    private synchronized void lose(UUID groupId, BlockAddress address, VolumeId volume) {
+        ReplicaDamage damage = damages.get(groupId);
+        if (damage != null && damage.lose(address, volume) && !damage.retriesLost) {
+            LOG.error(
+                    "No replica of group {} has an intact copy of block {} of {}; see mirach status",
+                    groupId,
+                    address.block(),
+                    volume);
+            retryLostLater(groupId, damage, Set.of());
         }
     }
 
@@ -404,11 +433,11 @@ public final class Repairs implements DamageListener, AutoCloseable {
             return;
         }
         synchronized (this) {
-            Damage damage = damages.get(groupId);
-            if (damage == null || System.nanoTime() - damage.handedOverNanos < HAND_OVER_NANOS) {
+            ReplicaDamage damage = damages.get(groupId);
+            if (damage == null || System.nanoTime() - damage.handOverFromNanos < 0) {
                 return;
             }
-            damage.handedOverNanos = System.nanoTime();
+            damage.handOverFromNanos = System.nanoTime() + HAND_OVER_NANOS;
         }
         held.log()
                 .transferLeadership(peer)
@@ -436,8 +465,8 @@ public final class Repairs implements DamageListener, AutoCloseable {
 
     private synchronized void repaired(
             UUID groupId, BlockAddress address, Repair outcome, UUID peer) {
-        Damage damage = damages.get(groupId);
-        if (damage == null || damage.blocks.remove(address) == null) {
+        ReplicaDamage damage = damages.get(groupId);
+        if (damage == null || !damage.remove(address)) {
             return;
         }
         damage.replaced.add(address);

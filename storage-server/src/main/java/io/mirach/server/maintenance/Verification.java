@@ -7,6 +7,7 @@ import io.mirach.admin.VerificationView.Verdict;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Proof;
 import io.mirach.model.Replica;
 import io.mirach.model.StorageNode;
 import io.mirach.protocol.ErrorCode;
@@ -122,7 +123,7 @@ public final class Verification {
 
     /** Completes, never with a failure, with what the members' nodes say. */
     CompletableFuture<VerificationView> look(PlacementGroup group, long id) {
-        return look(group, group.replicaSet().replicas(), id).thenApply(Outcome::view);
+        return look(group, group.replicaSet().replicas(), id, false).thenApply(Outcome::view);
     }
 
     /**
@@ -207,10 +208,18 @@ public final class Verification {
                             });
         }
 
+        /** Only {@code pg verify} reports lost blocks. A scrub or certification would never end. */
+        private boolean passesLost() {
+            return piece.filter(each -> each.series() != Comparison.series(Proof.Kind.VERIFICATION))
+                    .isPresent();
+        }
+
         private void lookLater(long order) {
             try {
                 thread.schedule(
-                        () -> look(group, replicas, order).thenAccept(found -> seen(order, found)),
+                        () ->
+                                look(group, replicas, order, passesLost())
+                                        .thenAccept(found -> seen(order, found)),
                         pauseMs,
                         TimeUnit.MILLISECONDS);
             } catch (RejectedExecutionException e) {
@@ -241,14 +250,39 @@ public final class Verification {
         }
     }
 
-    private CompletableFuture<Outcome> look(PlacementGroup group, List<Replica> replicas, long id) {
+    private CompletableFuture<Outcome> look(
+            PlacementGroup group, List<Replica> replicas, long id, boolean passesLost) {
         List<CompletableFuture<Answer>> answers = new ArrayList<>();
         for (Replica replica : replicas) {
             answers.add(ask(group, replica, id));
         }
         return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
                 .thenApply(done -> answers.stream().map(CompletableFuture::join).toList())
+                .thenApply(all -> passesLost ? withoutLostBlocks(all) : all)
                 .thenApply(all -> new Outcome(judge(group.id(), id, all), nextExtent(all)));
+    }
+
+    /**
+     * Replicas count as intact if all have the same digest: then the same blocks are damaged on
+     * each, and all others are equal.
+     */
+    static List<Answer> withoutLostBlocks(List<Answer> answers) {
+        List<String> damaged =
+                answers.stream()
+                        .flatMap(answer -> answer.digest().stream())
+                        .filter(digest -> digest.state() == ReplicaDigest.State.DAMAGED)
+                        .map(ReplicaDigest::sha256)
+                        .filter(sha256 -> !sha256.isEmpty())
+                        .toList();
+        return damaged.size() == answers.size() && damaged.stream().distinct().count() == 1
+                ? answers.stream()
+                        .map(
+                                each ->
+                                        Answer.of(
+                                                each.replica(),
+                                                each.digest().orElseThrow().asDone()))
+                        .toList()
+                : answers;
     }
 
     /** Replicas that differ may disagree on it; the lowest leaves nothing out. */
@@ -381,7 +415,7 @@ public final class Verification {
                 digest.doneBlocks(),
                 digest.totalBlocks(),
                 digest.bytes(),
-                digest.sha256(),
+                state == State.DAMAGED ? "" : digest.sha256(),
                 detail(state, digest, ordered, majority));
     }
 

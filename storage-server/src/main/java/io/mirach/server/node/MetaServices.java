@@ -106,9 +106,7 @@ final class MetaServices implements MetadataStateMachine.Listener {
                         threads.history);
         MissedDeletions missedDeletions =
                 new MissedDeletions(
-                        meta::state, groupOrders::volumes,
-                        groupOrders::log,
-                        System::nanoTime);
+                        meta::state, groupOrders::volumes, groupOrders::log, System::nanoTime);
         this.leadership =
                 new MetaLeadership(
                         observations,

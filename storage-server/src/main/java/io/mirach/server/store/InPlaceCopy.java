@@ -1,5 +1,6 @@
 package io.mirach.server.store;
 
+import io.mirach.model.Block;
 import io.mirach.model.LayerId;
 import io.mirach.raft.LogPosition;
 import io.mirach.server.store.copy.ChangeJournal;
@@ -19,6 +20,7 @@ import io.mirach.server.store.rocks.GroupPosition;
 import io.mirach.server.store.segment.CopiedSegment;
 import io.mirach.server.store.segment.KeptSegments;
 import io.mirach.server.store.segment.SegmentCleaner;
+import io.netty.buffer.Unpooled;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
@@ -166,7 +168,16 @@ public final class InPlaceCopy implements CopyTarget {
         for (LoggedBlock place : piece.places()) {
             bit = brought.nextSetBit(bit + 1);
             boolean isHeld = own.isPresent(bit) || own.isZero(bit);
-            batch.putLoggedBlock(layer, first + bit, place, isHeld);
+            if (piece.damaged().get(bit)) {
+                batch.putDamagedBlock(
+                        layer,
+                        first + bit,
+                        place.crc(),
+                        Unpooled.wrappedBuffer(new byte[Block.BYTES]),
+                        0);
+            } else {
+                batch.putLoggedBlock(layer, first + bit, place, isHeld);
+            }
             own.setPresent(bit, index);
         }
         own.setLastChangedIndex(index);

@@ -16,6 +16,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A block becomes a hole, piece by piece, and one replica cannot read what is left of it. */
 class DamagedHoleTest {
@@ -80,9 +82,11 @@ class DamagedHoleTest {
         assertThat(digest(damaged)).isEqualTo(digest(whole));
     }
 
-    @Test
-    void alsoIfItsLayerIsMergedBeforeTheRepair() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void alsoIfItsLayerIsMergedBeforeTheRepairUnlessAllHaveLostIt(boolean lost) {
         writeAndDamage(PIECE);
+        damaged.damage.allLost = lost;
         whole.apply(Commands.zero(OFFSET, 2, PIECE));
         whole.apply(Commands.seal(Commands.HEAD, NEXT_HEAD, 100));
         whole.apply(Commands.keep(100));
@@ -93,7 +97,7 @@ class DamagedHoleTest {
                         ByteBufAllocator.DEFAULT));
         damaged.follow(whole);
         assertThat(damaged.machine.hasLayer(Commands.HEAD)).isFalse();
-        assertThat(damaged.damage.differences).isNotEmpty();
+        assertThat(damaged.damage.differences.isEmpty()).isEqualTo(lost);
     }
 
     @Test

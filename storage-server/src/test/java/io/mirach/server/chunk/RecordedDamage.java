@@ -13,6 +13,13 @@ final class RecordedDamage implements DamageListener {
     final List<String> records = new CopyOnWriteArrayList<>();
     final List<String> differences = new CopyOnWriteArrayList<>();
 
+    boolean allLost;
+
+    @Override
+    public boolean isLost(UUID groupId, LayerId layer, long block) {
+        return allLost;
+    }
+
     @Override
     public void damaged(UUID groupId, LayerId layer, long block, String how) {
         blocks.add(new Block(layer, block, how));

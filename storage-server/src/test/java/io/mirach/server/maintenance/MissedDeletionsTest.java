@@ -1,7 +1,5 @@
 package io.mirach.server.maintenance;
 
-import io.mirach.server.metadata.MetaRecovery;
-import io.mirach.server.chunk.HeldVolumes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.ClusterImage;
@@ -11,16 +9,16 @@ import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.cluster.GroupOrder;
-import io.mirach.server.cluster.StoredBytes;
+import io.mirach.server.chunk.HeldVolumes;
 import io.mirach.server.metadata.GroupCommand;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaFixtures;
+import io.mirach.server.metadata.MetaRecovery;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.MetaTransition;
 import io.mirach.server.metadata.VolumeCommand;
 import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.LeaderView;
-import io.mirach.server.store.StoredShares;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,7 +27,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -44,8 +41,7 @@ class MissedDeletionsTest {
     private boolean refuses;
     private long nanos;
     private final MissedDeletions deletions =
-            new MissedDeletions(
-                    () -> state, this::answer, this::log, () -> nanos);
+            new MissedDeletions(() -> state, this::answer, this::log, () -> nanos);
 
     @BeforeEach
     void createAndDelete() {
@@ -53,14 +49,14 @@ class MissedDeletionsTest {
         change(MetaFixtures.create("vm1"));
         change(new VolumeCommand.VolumeOpened(new VolumeId(1)));
         for (int id = 2; id <= 4; id++) {
-change(MetaFixtures.create("vm" + id));
-change(new VolumeCommand.DeleteVolume(new VolumeId(id)));
-change(new VolumeCommand.VolumeDropped(new VolumeId(id)));
-}
-}
+            change(MetaFixtures.create("vm" + id));
+            change(new VolumeCommand.DeleteVolume(new VolumeId(id)));
+            change(new VolumeCommand.VolumeDropped(new VolumeId(id)));
+        }
+    }
 
-private void recover() {
-PlacementGroup group = image().placementGroups().get(PG);
+    private void recover() {
+        PlacementGroup group = image().placementGroups().get(PG);
         change(
                 new GroupCommand.RecoverGroup(
                         PG,
@@ -84,12 +80,14 @@ PlacementGroup group = image().placementGroups().get(PG);
     }
 
     /** One volume on each page. */
-private CompletableFuture<HeldVolumes> answer(HeldVolumes.Query query) {
-long id = query.after() + 1;
-return CompletableFuture.completedFuture(new HeldVolumes(List.of(new HeldVolumes.Entry(new VolumeId(id), -1, null)), id < held));
-}
+    private CompletableFuture<HeldVolumes> answer(HeldVolumes.Query query) {
+        long id = query.after() + 1;
+        return CompletableFuture.completedFuture(
+                new HeldVolumes(
+                        List.of(new HeldVolumes.Entry(new VolumeId(id), -1, null)), id < held));
+    }
 
-private CompletableFuture<Void> log(GroupOrder order) {
+    private CompletableFuture<Void> log(GroupOrder order) {
         orders.add(order);
         return refuses
                 ? CompletableFuture.failedFuture(new MirachException(ErrorCode.CONFLICT, "cloned"))
@@ -98,10 +96,10 @@ private CompletableFuture<Void> log(GroupOrder order) {
 
     private void tend() {
         tendAfter(60);
-}
+    }
 
-private void tendAfter(int seconds) {
-nanos += Duration.ofSeconds(seconds).toNanos();
+    private void tendAfter(int seconds) {
+        nanos += Duration.ofSeconds(seconds).toNanos();
         LeaderView leader =
                 new LeaderView(
                         MetaFixtures.dir(1),
@@ -143,46 +141,54 @@ nanos += Duration.ofSeconds(seconds).toNanos();
     }
 
     @Test
-void volumesThatALaggingMapHasNotHeardOfStay() {
-held = 6;
-tend();
-assertThat(orders).containsExactly(drop(4), drop(3), drop(2));
-}
+    void volumesThatALaggingMapHasNotHeardOfStay() {
+        held = 6;
+        tend();
+        assertThat(orders).containsExactly(drop(4), drop(3), drop(2));
+    }
 
-@Test
-void aRecoveredMapDropsNothingBeforeItHasTakenStock() {
-state = new MetaState(state.image(), state.counters(), state.level(), state.receipts(), state.security(), state.audit(),
-Optional.of(new MetaRecovery("node", 1, false, Optional.empty(), Map.of())), state.backups());
-tend();
-assertThat(orders).isEmpty();
-}
+    @Test
+    void aRecoveredMapDropsNothingBeforeItHasTakenStock() {
+        state =
+                new MetaState(
+                        state.image(),
+                        state.counters(),
+                        state.level(),
+                        state.receipts(),
+                        state.security(),
+                        state.audit(),
+                        Optional.of(new MetaRecovery("node", 1, false, Optional.empty(), Map.of())),
+                        state.backups());
+        tend();
+        assertThat(orders).isEmpty();
+    }
 
-@Test
-void aVolumeThatComesBackSoonAfterItsDeletionIsDroppedWithinAMinute() {
-held = 1;
-tend();
-held = 2;
-tend();
-assertThat(orders).containsExactly(drop(2));
-}
+    @Test
+    void aVolumeThatComesBackSoonAfterItsDeletionIsDroppedWithinAMinute() {
+        held = 1;
+        tend();
+        held = 2;
+        tend();
+        assertThat(orders).containsExactly(drop(2));
+    }
 
-@Test
-void aRevivedCloneIsDroppedWithinSecondsIfItsParentWaits() {
-held = 1;
-tend();
-held = 2;
-change(new VolumeCommand.DeleteVolume(new VolumeId(1)));
-tendAfter(1);
-assertThat(orders).isEmpty();
-tendAfter(5);
-tendAfter(5);
-assertThat(orders).containsExactly(drop(2));
-}
+    @Test
+    void aRevivedCloneIsDroppedWithinSecondsIfItsParentWaits() {
+        held = 1;
+        tend();
+        held = 2;
+        change(new VolumeCommand.DeleteVolume(new VolumeId(1)));
+        tendAfter(1);
+        assertThat(orders).isEmpty();
+        tendAfter(5);
+        tendAfter(5);
+        assertThat(orders).containsExactly(drop(2));
+    }
 
-@Test
+    @Test
     void whatAVolumeOfTheMapStillRestsOnIsCopiedFirst() {
         recover();
-refuses = true;
+        refuses = true;
         held = 2;
         tend();
         assertThat(orders).containsExactly(drop(2), new GroupOrder.Flatten(PG, new VolumeId(1)));

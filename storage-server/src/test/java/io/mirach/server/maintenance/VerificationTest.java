@@ -132,4 +132,27 @@ class VerificationTest {
         assertThat(view.replicas().get(1).detail()).isEqualTo("a bad entry");
         assertThat(judge().verdict()).isEqualTo(Verdict.INCOMPLETE);
     }
+
+    @Test
+    void damageIsPassedOnlyIfEveryReplicaHasTheSame() {
+        ReplicaDigest damaged = digest(ReplicaDigest.State.DAMAGED, 9, "a");
+        ReplicaDigest unreadable = digest(ReplicaDigest.State.DAMAGED, 9, "");
+        assertThat(passingLost(damaged, damaged)).isEqualTo(Verdict.EQUAL);
+        assertThat(
+                        List.of(
+                                passingLost(damaged, digest(ReplicaDigest.State.DAMAGED, 9, "b")),
+                                passingLost(damaged, done(9, "a")),
+                                passingLost(unreadable, unreadable),
+                                judge(damaged, damaged).verdict()))
+                .containsOnly(Verdict.DAMAGED);
+    }
+
+    private static Verdict passingLost(ReplicaDigest one, ReplicaDigest other) {
+        return Verification.judge(
+                        new PlacementGroupId(1),
+                        7,
+                        Verification.withoutLostBlocks(
+                                List.of(Answer.of(replica(1), one), Answer.of(replica(2), other))))
+                .verdict();
+    }
 }

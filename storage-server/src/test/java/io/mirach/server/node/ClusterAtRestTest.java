@@ -1,6 +1,5 @@
 package io.mirach.server.node;
 
-import io.mirach.server.chunk.HeldVolumes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.admin.VerificationView;
@@ -38,6 +37,7 @@ import io.mirach.raft.Members;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.raft.RoleChange;
 import io.mirach.server.InProcessCluster;
+import io.mirach.server.chunk.HeldVolumes;
 import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.cluster.ClusterMap;
 import io.mirach.server.cluster.ClusterService;
@@ -45,7 +45,6 @@ import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.cluster.NodeHeartbeat;
 import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.cluster.SealTerms;
-import io.mirach.server.cluster.StoredBytes;
 import io.mirach.server.maintenance.Certification;
 import io.mirach.server.maintenance.MissedDeletions;
 import io.mirach.server.maintenance.ProofLedger;
@@ -62,7 +61,6 @@ import io.mirach.server.metadata.VolumeCommand;
 import io.mirach.server.placement.GroupStep;
 import io.mirach.server.placement.Step;
 import io.mirach.server.placement.VolumeStep;
-import io.mirach.server.store.StoredShares;
 import io.mirach.server.store.space.Room;
 import io.mirach.server.time.AgreedClocks;
 import io.mirach.server.time.ClusterClock;
@@ -74,7 +72,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -165,7 +162,16 @@ class ClusterAtRestTest {
                                 meta::propose,
                                 Duration.ofDays(7),
                                 () -> nanos()),
-                        new MissedDeletions(meta::state, query -> CompletableFuture.completedFuture(new HeldVolumes(List.of(new HeldVolumes.Entry(VM1, -1, null)), false)),this::order,
+                        new MissedDeletions(
+                                meta::state,
+                                query ->
+                                        CompletableFuture.completedFuture(
+                                                new HeldVolumes(
+                                                        List.of(
+                                                                new HeldVolumes.Entry(
+                                                                        VM1, -1, null)),
+                                                        false)),
+                                this::order,
                                 () -> nanos()),
                         new SealTerms(() -> nanos()),
                         new InProcessCluster(folder, 1).config(0),

@@ -97,6 +97,18 @@ public final class StoreTampering {
                         put(db, handle, ChunkKeys.block(layer.value(), block), value(77, 1)));
     }
 
+    /** The same for the first {@code end} blocks of a layer. */
+    public static void damageBlocksBelow(Path dir, UUID group, LayerId layer, int end) {
+        change(
+                dir,
+                group,
+                (db, handle) -> {
+                    for (int block = 0; block < end; block++) {
+                        put(db, handle, ChunkKeys.block(layer.value(), block), value(77, 1));
+                    }
+                });
+    }
+
     /** One of the blocks that there are gets a value whose checksum is wrong, or vanishes. */
     public static void damageRandomBlock(Path dir, UUID group, Random random) {
         change(

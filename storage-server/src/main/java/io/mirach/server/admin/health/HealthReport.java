@@ -73,6 +73,7 @@ final class HealthReport {
         judgeNodes(nodes);
         NodeObservations seen = reports.observations();
         new LostWrites(image, seen).judge(reasons);
+        new LostBlocks(image, seen).judge(reasons);
         new GroupHealth(reasons, seen).judge(all, nodes);
         new ReachHealth(seen, reasons).judge(nodes, gateways, groups);
         reports.space().df().rows().forEach(this::judgeRoom);

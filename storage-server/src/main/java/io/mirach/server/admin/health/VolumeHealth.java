@@ -44,6 +44,8 @@ public final class VolumeHealth {
         VOLUME_UNSERVED(Health.ERROR, "a part is not served, so requests to it wait", ASK_OPERATOR),
         WRITES_LOST(
                 Health.ERROR, "acknowledged writes may be lost", "check the data; " + ASK_OPERATOR),
+        BLOCKS_LOST(
+                Health.ERROR, "some blocks of it or its snapshots cannot be read", ASK_OPERATOR),
         PG_DIFFERENT(Health.ERROR, "replicas may differ", ASK_OPERATOR),
         FULL(Health.ERROR, "writes are refused, because a disk is full", ASK_OPERATOR),
         REQUESTS_STUCK(Health.ERROR, "requests of the gateway hang", ASK_OPERATOR),
@@ -101,7 +103,7 @@ public final class VolumeHealth {
     private final ClusterReports reports;
     // These are empty while all is well.
     private final Map<Trouble, Set<PlacementGroupId>> groups = new EnumMap<>(Trouble.class);
-    private final Map<VolumeId, Set<Trouble>> byGateways = new HashMap<>();
+    private final Map<VolumeId, Set<Trouble>> byVolume = new HashMap<>();
 
     /**
      * @param image the whole map
@@ -116,8 +118,7 @@ public final class VolumeHealth {
 
     private void note(PathFault fault) {
         VolumeId id = image.volumeNamed(fault.order().volume()).orElseThrow().id();
-        byGateways
-                .computeIfAbsent(id, first -> EnumSet.noneOf(Trouble.class))
+        byVolume.computeIfAbsent(id, first -> EnumSet.noneOf(Trouble.class))
                 .add(
                         switch (fault.kind()) {
                             case CUT_OFF -> Trouble.HOST_CUT_OFF;
@@ -145,6 +146,10 @@ public final class VolumeHealth {
             group.scrub().finding().ifPresent(any -> note(group.id(), Trouble.PG_DIFFERENT));
         }
         new LostWrites(image, seen).groups().forEach(group -> note(group, Trouble.WRITES_LOST));
+        for (VolumeId id : new LostBlocks(image, seen).byVolume().keySet()) {
+            byVolume.computeIfAbsent(id, first -> EnumSet.noneOf(Trouble.class))
+                    .add(Trouble.BLOCKS_LOST);
+        }
     }
 
     private void note(int group, Trouble trouble) {
@@ -173,7 +178,7 @@ public final class VolumeHealth {
             Volume volume = image.volumes().find(id).orElseThrow();
             VolumeAccess access = image.accessTo(id);
             Set<Trouble> found =
-                    byGateways.computeIfAbsent(id, first -> EnumSet.noneOf(Trouble.class));
+                    byVolume.computeIfAbsent(id, first -> EnumSet.noneOf(Trouble.class));
             boolean held = access.held().anyMatch(each -> each.gateway().equals(gateway));
             boolean own = access.heldBy(gateway).isPresent();
             if (own && !up) {
@@ -197,7 +202,7 @@ public final class VolumeHealth {
 
     private Set<Trouble> troubles(Volume volume) {
         Set<Trouble> found = EnumSet.noneOf(Trouble.class);
-        found.addAll(byGateways.getOrDefault(volume.id(), Set.of()));
+        found.addAll(byVolume.getOrDefault(volume.id(), Set.of()));
         groups.forEach(
                 (trouble, some) -> {
                     if (liesIn(volume, some)) {
@@ -232,7 +237,7 @@ public final class VolumeHealth {
     public List<Volume> suspects(VolumeTable volumes) {
         Stream<Volume> some =
                 groups.isEmpty()
-                        ? Stream.concat(among(volumes, byGateways.keySet()), volumes.scheduled())
+                        ? Stream.concat(among(volumes, byVolume.keySet()), volumes.scheduled())
                         : volumes.values().stream();
         Map<Long, Volume> byId = new TreeMap<>();
         some.filter(Volume::exists).forEach(volume -> byId.put(volume.id().value(), volume));

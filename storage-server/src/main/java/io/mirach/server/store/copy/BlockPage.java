@@ -21,8 +21,10 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.rocksdb.ByteBufferGetStatus;
 import org.rocksdb.ColumnFamilyHandle;
@@ -43,11 +45,18 @@ final class BlockPage {
     private final ColumnFamilyHandle handle;
     private final ReadOptions options;
     private final KeptSegments segments;
+    private final Consumer<DamagedBlockException> damaged;
 
     /**
      * @param options with a snapshot that keeps its segments
      */
-    BlockPage(RocksDB db, ColumnFamilyHandle handle, ReadOptions options, KeptSegments segments) {
+    BlockPage(
+            RocksDB db,
+            ColumnFamilyHandle handle,
+            ReadOptions options,
+            KeptSegments segments,
+            Consumer<DamagedBlockException> damaged) {
+        this.damaged = damaged;
         this.db = db;
         this.handle = handle;
         this.options = options;
@@ -99,13 +108,16 @@ final class BlockPage {
         int[] crcs = new int[blocks.length];
         readPlaced(layer, blocks, places, page, crcs);
         readValues(layer, blocks, places, page, crcs);
-        for (int k = 0; k < blocks.length; k++) {
-            if (places[k] == null && Checksum.of(page, indexOf(page, k), Block.BYTES) != crcs[k]) {
-                throw new DamagedBlockException(layer, blocks[k], "is not intact");
-            }
-            description.writeInt(crcs[k]);
+        for (int crc : crcs) {
+            description.writeInt(crc);
         }
         page.writerIndex(indexOf(page, blocks.length));
+    }
+
+    private void markDamaged(DamagedBlockException found, ByteBuf page, int[] crcs, int k) {
+        damaged.accept(found);
+        page.setZero(indexOf(page, k), Block.BYTES);
+        crcs[k] = CopyMessages.DAMAGED_CRC;
     }
 
     private static int indexOf(ByteBuf page, int k) {
@@ -134,7 +146,18 @@ final class BlockPage {
                 crcs[k] = places[k].crc();
             }
         }
-        PlacedRead.now(segments, placed, page);
+        try {
+            PlacedRead.now(segments, placed, page);
+        } catch (DamagedBlockException first) {
+            // One by one, to find all that are damaged.
+            for (PlacedBlock each : placed) {
+                try {
+                    PlacedRead.now(segments, List.of(each), page);
+                } catch (DamagedBlockException e) {
+                    markDamaged(e, page, crcs, Arrays.binarySearch(blocks, each.block()));
+                }
+            }
+        }
     }
 
     private void readValues(
@@ -159,10 +182,18 @@ final class BlockPage {
                     db.multiGetByteBuffers(options, List.of(handle), keys, values);
             for (int i = 0; i < wanted.length; i++) {
                 int k = wanted[i];
-                if (!isFound(got.get(i)) || parts.getByte(i * stride) != BlockValue.BLOCK) {
-                    throw new DamagedBlockException(layer, blocks[k], "is not intact");
-                }
                 crcs[k] = parts.getInt(i * stride + 1);
+                if (!isFound(got.get(i))
+                        || parts.getByte(i * stride) != BlockValue.BLOCK
+                        || Checksum.of(parts, i * stride + BlockValue.HEADER_BYTES, Block.BYTES)
+                                != crcs[k]) {
+                    markDamaged(
+                            new DamagedBlockException(layer, blocks[k], "is not intact"),
+                            page,
+                            crcs,
+                            k);
+                    continue;
+                }
                 // A copy, since a value has a header before its data.
                 page.setBytes(
                         indexOf(page, k), parts, i * stride + BlockValue.HEADER_BYTES, Block.BYTES);

@@ -32,6 +32,12 @@ final class CopyMessages {
     static final int MAX_EXTENTS_ASKED = 64;
     static final int TRAILER_BYTES = 2 * Integer.BYTES;
 
+    /**
+     * Zeroes with this checksum stand for a block that is damaged at the source. A release that
+     * does not know this refuses the page.
+     */
+    static final int DAMAGED_CRC = ~Checksum.ZERO_BLOCK;
+
     private CopyMessages() {}
 
     /** Where the receiver stands. In its request, a {@link LastChange} may follow. */

@@ -264,16 +264,22 @@ public final class CopyReceiver implements AutoCloseable {
             long changedIndex = in.readLong();
             BitSet brought = Bitmap.decode(in, part.asked().size()).toBitSet();
             List<LoggedBlock> places = new ArrayList<>();
-            for (int left = brought.cardinality(); left > 0; left--, index += Block.BYTES) {
+            BitSet damaged = new BitSet();
+            for (int bit = brought.nextSetBit(0);
+                    bit >= 0;
+                    bit = brought.nextSetBit(bit + 1), index += Block.BYTES) {
                 int crc = in.readInt();
-                if (Checksum.of(page.data(), index, Block.BYTES) != crc) {
+                int found = Checksum.of(page.data(), index, Block.BYTES);
+                if (crc == CopyMessages.DAMAGED_CRC && found == Checksum.ZERO_BLOCK) {
+                    damaged.set(bit);
+                } else if (found != crc) {
                     throw CopyMessages.damaged();
                 }
                 places.add(arriving.place(crc));
             }
             arriving.add(
                     part.extent(),
-                    part.extent().answered(part.asked(), changedIndex, brought, places));
+                    part.extent().answered(part.asked(), changedIndex, brought, damaged, places));
         }
         arriving.write(page.data().slice(0, index));
         bytesDone.addAndGet(index);

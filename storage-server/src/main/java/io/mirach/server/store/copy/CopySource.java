@@ -5,6 +5,7 @@ import io.mirach.raft.LogPosition;
 import io.mirach.server.store.copy.CopyMessages.Listed;
 import io.mirach.server.store.copy.CopyMessages.Opening;
 import io.mirach.server.store.copy.CopyMessages.Start;
+import io.mirach.server.store.failure.DamagedBlockException;
 import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.format.ChunkKeys;
 import io.mirach.server.store.format.ExtentRecord;
@@ -19,6 +20,7 @@ import io.netty.buffer.Unpooled;
 import java.util.Arrays;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.Consumer;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
@@ -143,10 +145,26 @@ public final class CopySource implements AutoCloseable {
      * @throws DamagedBlockException if a block is not intact here
      */
     public ByteBuf answer(byte[] request, ByteBufAllocator allocator) {
+        return answer(
+                request,
+                allocator,
+                damage -> {
+                    throw damage;
+                });
+    }
+
+    /**
+     * The same, but a block that is not intact is sent marked as damaged, unless {@code damaged}
+     * throws.
+     */
+    public ByteBuf answer(
+            byte[] request, ByteBufAllocator allocator, Consumer<DamagedBlockException> damaged) {
         Snapshot state = isLast() ? opened : family.hold(segments::soFar);
         try {
             return reading(
-                    state, (db, handle, options) -> page(db, handle, options, request, allocator));
+                    state,
+                    (db, handle, options) ->
+                            page(db, handle, options, request, allocator, damaged));
         } finally {
             if (!isLast()) {
                 family.release(state);
@@ -159,7 +177,8 @@ public final class CopySource implements AutoCloseable {
             ColumnFamilyHandle handle,
             ReadOptions options,
             byte[] request,
-            ByteBufAllocator allocator)
+            ByteBufAllocator allocator,
+            Consumer<DamagedBlockException> damaged)
             throws RocksDBException {
         CopyRecord.requireUnmixed(db, handle, options);
         if (position(db, handle, options).index() < position().index()) {
@@ -169,7 +188,8 @@ public final class CopySource implements AutoCloseable {
         ByteBuf description = Unpooled.buffer();
         switch (in.readByte()) {
             case CopyMessages.BLOCKS -> {
-                return new BlockPage(db, handle, options, segments).read(request, in, allocator);
+                return new BlockPage(db, handle, options, segments, damaged)
+                        .read(request, in, allocator);
             }
             case CopyMessages.EXTENTS -> listExtents(db, handle, options, in, description);
             case CopyMessages.TABLES -> listTables(db, handle, options, in, description);

@@ -20,6 +20,7 @@ public interface CopyTarget {
      * @param listed the source's record, whose holes and markers are taken over
      * @param asked blocks that lose their value here, even if the source has none by now
      * @param brought those that get a new one
+     * @param damaged those of them that are damaged at the source; their places stay unused
      * @param places of the new values, ascending by block
      * @param changedIndex no value in the extent is newer than this entry, with this piece
      */
@@ -29,6 +30,7 @@ public interface CopyTarget {
             ExtentRecord listed,
             BitSet asked,
             BitSet brought,
+            BitSet damaged,
             List<LoggedBlock> places,
             long changedIndex) {}
 

@@ -78,12 +78,23 @@ final class DifferingExtent {
     }
 
     CopyTarget.Piece answered(
-            Asked asked, long changedIndex, BitSet brought, List<LoggedBlock> places) {
+            Asked asked,
+            long changedIndex,
+            BitSet brought,
+            BitSet damaged,
+            List<LoggedBlock> places) {
         piecesOnTheWay--;
         sourceIndex = Math.max(sourceIndex, changedIndex);
         // A newer index stays until the last newer value is replaced: the round may break off.
         long index = isAllHere() ? sourceIndex : Math.max(sourceIndex, ownIndex);
         return new CopyTarget.Piece(
-                listed.key(), own, listed.record(), asked.blocks(), brought, places, index);
+                listed.key(),
+                own,
+                listed.record(),
+                asked.blocks(),
+                brought,
+                damaged,
+                places,
+                index);
     }
 }
