@@ -24,6 +24,8 @@ record RepairPeers(
         Function<UUID, Optional<String>> addressOfDataDir,
         ByteBufAllocator allocator) {
     private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(5);
+    // Entries that a follower may lack and still be asked to lead.
+    private static final long CAUGHT_UP_ENTRIES = 256;
 
     static List<UUID> of(Repairs.Held held) {
         ReplicaStatus status = held.log().status();
@@ -33,6 +35,15 @@ record RepairPeers(
         status.members().voters().stream().filter(p -> !peers.contains(p)).forEach(peers::add);
         peers.remove(held.dataDir());
         return peers;
+    }
+
+    /** Whether this replica leads, and the peer could instead. */
+    static boolean canTakeOver(ReplicaStatus status, UUID peer) {
+        return status.role() == ReplicaStatus.Role.LEADER
+                && status.members().voters().contains(peer)
+                && status.followers().stream()
+                        .filter(f -> f.peer().equals(peer) && !f.needsBackfill())
+                        .anyMatch(f -> status.commitIndex() - f.matchIndex() <= CAUGHT_UP_ENTRIES);
     }
 
     RepairMessages.Answer ask(Repairs.Held held, UUID peer, BlockAddress address)

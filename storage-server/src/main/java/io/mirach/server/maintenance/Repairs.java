@@ -4,7 +4,6 @@ import io.mirach.model.LayerId;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
-import io.mirach.raft.ReplicaStatus;
 import io.mirach.raft.ReplicatedLog;
 import io.mirach.server.chunk.ChunkStateMachine;
 import io.mirach.server.chunk.DamageListener;
@@ -54,8 +53,6 @@ public final class Repairs implements DamageListener, AutoCloseable {
     private static final long FIRST_RETRY_MS = 500;
     private static final long LAST_RETRY_MS = 30_000;
     private static final long HAND_OVER_NANOS = TimeUnit.SECONDS.toNanos(10);
-    // Entries that a follower may lack and still be asked to lead.
-    private static final long CAUGHT_UP_ENTRIES = 256;
     private static final int MAX_LOGGED = 20;
     private static final long END_SECONDS = 10;
 
@@ -420,16 +417,7 @@ public final class Repairs implements DamageListener, AutoCloseable {
 
     /** Whoever leads serves, and this replica cannot serve everything. */
     private void handOver(Held held, UUID groupId, UUID peer) {
-        ReplicaStatus status = held.log().status();
-        boolean mayLead =
-                status.members().voters().contains(peer)
-                        && status.followers().stream()
-                                .filter(f -> f.peer().equals(peer) && !f.needsBackfill())
-                                .anyMatch(
-                                        f ->
-                                                status.commitIndex() - f.matchIndex()
-                                                        <= CAUGHT_UP_ENTRIES);
-        if (status.role() != ReplicaStatus.Role.LEADER || !mayLead) {
+        if (!RepairPeers.canTakeOver(held.log().status(), peer)) {
             return;
         }
         synchronized (this) {
