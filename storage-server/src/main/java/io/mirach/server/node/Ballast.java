@@ -32,6 +32,8 @@ final class Ballast {
     // Enough for RocksDB's new manifest, a few logs, and the move of one segment.
     private static final long LAST_PART_BYTES = 32L * MIB;
     private static final long OPENING_BYTES = 128L * MIB;
+    // Growth leaves more than a start wants, and less than the cleaner frees by itself.
+    private static final long LEFT_BYTES = 192L * MIB;
 
     private final Path file;
 
@@ -81,7 +83,7 @@ final class Ballast {
         // A disk that stays at its reserve needs a ballast most, so it may take a quarter of that.
         long leftBytes =
                 Math.max(
-                        2 * openingBytes(space.capacityBytes()),
+                        Math.min(LEFT_BYTES, space.capacityBytes() / 4),
                         FreeSpace.leastReserveBytes(space.capacityBytes()) / 4 * 3);
         long spare = space.availableBytes() - leftBytes;
         return Math.min(

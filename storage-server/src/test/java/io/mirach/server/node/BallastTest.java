@@ -41,6 +41,7 @@ class BallastTest {
         Ballast ballast = new Ballast(dir);
 
         assertThat(ballast.nextBytes(space(DISK, 0, 600 * MIB), 1)).isNotPositive();
+        assertThat(ballast.nextBytes(space(2048 * MIB, 0, 232 * MIB), 1)).isEqualTo(40 * MIB);
         assertThat(ballast.nextBytes(space(DISK, 0, DISK / 2), 1)).isEqualTo(64 * MIB);
     }
 
