@@ -238,7 +238,8 @@ final class NodeConnection {
         } else if (call.reply.isDone()) {
             // Given up by the one who asked, before anything was sent.
             fail(call, unreachable("cancelled"));
-        } else if (unwritten.isEmpty() && takesMore()) {
+        } else if (call.opcode != Opcode.WRITE || (unwritten.isEmpty() && takesMore())) {
+            // Reads and renewals need not wait behind the payload of writes.
             write(call);
         } else {
             unwritten.add(call);
