@@ -37,7 +37,7 @@ public final class ReconnectsWorkload implements GatewayWorkload {
     // Half of the memory is the pool that large requests queue for.
     private static final long HOGS =
             NbdLimits.DEFAULT.memoryBytes() / 2 / NbdProtocol.MAX_PAYLOAD_BYTES;
-    private static final int MORE_THAN_LENT_BYTES = 5 << 20;
+    private static final int MORE_THAN_LENT_BYTES = NbdProtocol.MAX_PAYLOAD_BYTES;
     private static final Duration CONNECT_PAUSE = Duration.ofMillis(200);
 
     private final Cluster cluster;
