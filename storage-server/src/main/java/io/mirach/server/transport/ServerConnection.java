@@ -23,7 +23,6 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.channel.ChannelOutboundBuffer;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.Set;
@@ -56,6 +55,7 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
     private final NativeServerConfig config;
     private RequestRoutes routes;
     private final RequestMemory.Account memory;
+    private final StalledReplies stalls;
     private final WriteBatch<Reply> outbox;
     // Any thread removes from it.
     private final Set<WaitingReply> waiting = ConcurrentHashMap.newKeySet();
@@ -64,11 +64,6 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
     private boolean greeted;
     private boolean closing;
     private int requestsInFlight;
-    // Of replies, since the connection was made.
-    private long enqueuedBytes;
-    private long sentBytesSeen;
-    private boolean watchingPeer;
-
     // Of the replies written since the last flush.
     private ChannelFuture lastWritten;
     private long writtenBytes;
@@ -88,6 +83,7 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
         this.config = config;
         this.routes = routes;
         this.memory = memory.newAccount();
+        this.stalls = new StalledReplies(channel, config.stallTimeout());
         this.outbox =
                 new WriteBatch<>(
                         channel.eventLoop(),
@@ -389,7 +385,7 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
             return;
         }
         writtenBytes += size;
-        enqueuedBytes += size;
+        stalls.enqueued(size);
         lastWritten =
                 Frame.writeReply(
                         channel,
@@ -422,43 +418,7 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
             lastWritten.addListener(ChannelFutureListener.CLOSE);
         }
         channel.flush();
-        watchPeer();
-    }
-
-    /** A peer that is stopped, or lost without a word, must not hold the node's memory. */
-    private void watchPeer() {
-        if (watchingPeer || pendingBytes() == 0) {
-            return;
-        }
-        watchingPeer = true;
-        sentBytesSeen = enqueuedBytes - pendingBytes();
-        channel.eventLoop()
-                .schedule(
-                        this::closeIfStalled,
-                        config.stallTimeout().toMillis(),
-                        TimeUnit.MILLISECONDS);
-    }
-
-    private void closeIfStalled() {
-        watchingPeer = false;
-        long pending = pendingBytes();
-        if (pending > 0 && enqueuedBytes - pending <= sentBytesSeen) {
-            LOG.warn(
-                    "closing {} {}: it took none of {} bytes for {} s",
-                    channel.remoteAddress(),
-                    peer,
-                    pending,
-                    config.stallTimeout().toSeconds());
-            channel.close();
-            return;
-        }
-        watchPeer();
-    }
-
-    /** Written and not taken by the socket; with the frames' headers, so rather too many. */
-    private long pendingBytes() {
-        ChannelOutboundBuffer buffer = channel.unsafe().outboundBuffer();
-        return buffer == null ? 0 : buffer.totalPendingWriteBytes();
+        stalls.watch(peer);
     }
 
     /** Stops reading above the limits, reads on below half of them. */
