@@ -110,9 +110,12 @@ public final class RatisHost implements RaftHost {
         return Instant.ofEpochMilli(timer.wallTimeMs());
     }
 
-    /** Deletes the files that a start would delete. No host may have the directory open. */
+    /**
+     * Deletes the files that a start would delete, and makes purges durable. No host may have the
+     * directory open.
+     */
     public static void deleteSpareFiles(Path storageDir) throws IOException {
-        ReplicaFiles.open(storageDir);
+        ReplicaFiles.open(storageDir).syncPurges();
     }
 
     /** The same without anybody who backfills. */

@@ -2,6 +2,7 @@ package io.mirach.server.node;
 
 import io.mirach.protocol.FutureFailure;
 import io.mirach.server.cluster.NodeHeartbeat;
+import io.mirach.server.store.space.Claim;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -115,7 +116,9 @@ final class DirLife {
         Ballast ballast = new Ballast(disk.path());
         long bytes = ballast.nextBytes(space, dir.host().groups().size());
         // The mount point of a disk that was pulled must stay empty.
-        if (bytes > ballast.bytes() && NodeDir.idAt(disk.path()).equals(Optional.of(id))) {
+        if (bytes > ballast.bytes()
+                && NodeDir.idAt(disk.path()).equals(Optional.of(id))
+                && dir.stores().freeSpace().grant(Claim.ESSENTIAL, bytes - ballast.bytes())) {
             try {
                 ballast.growTo(bytes);
             } catch (IOException e) {

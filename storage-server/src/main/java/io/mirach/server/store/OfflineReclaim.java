@@ -3,6 +3,7 @@ package io.mirach.server.store;
 import io.mirach.model.Block;
 import io.mirach.raft.DurableFiles;
 import io.mirach.server.store.direct.FileSpace;
+import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.format.ChunkKeys;
 import io.mirach.server.store.format.LoggedBlock;
 import io.mirach.server.store.format.LoggedStripe;
@@ -10,6 +11,7 @@ import io.mirach.server.store.rocks.FamilyNames;
 import io.mirach.server.store.rocks.RecordScan;
 import io.mirach.server.store.rocks.RocksLibrary;
 import io.mirach.server.store.rocks.UnreadableFamilies;
+import io.mirach.server.store.segment.SegmentFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
@@ -22,6 +24,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.rocksdb.ColumnFamilyDescriptor;
@@ -52,6 +55,10 @@ public final class OfflineReclaim {
 
     private record Garbage(long segment, long bytes) {}
 
+    private interface Step {
+        void run() throws RocksDBException, IOException;
+    }
+
     private final RocksDB db;
     private final ColumnFamilyHandle family;
     private final Path folder;
@@ -64,8 +71,8 @@ public final class OfflineReclaim {
     }
 
     /**
-     * Blocks for up to two scans of the records. Stops at anything that it cannot read, and leaves
-     * it to the opening of the store to judge that.
+     * Blocks for up to two scans of the records. Skips a group that it cannot read, and leaves it
+     * to the opening of the store to judge that.
      *
      * @param dir of a store that nobody has open
      * @param isEnough whether the disk has the free space that is needed
@@ -92,6 +99,7 @@ public final class OfflineReclaim {
             List<ColumnFamilyHandle> handles = new ArrayList<>();
             try (RocksDB db = RocksDB.openReadOnly(options, dir.toString(), descriptors, handles)) {
                 try {
+                    deleteRemoved(dir, names);
                     reclaim(dir, db, handles, isEnough);
                 } finally {
                     handles.forEach(ColumnFamilyHandle::close);
@@ -99,6 +107,16 @@ public final class OfflineReclaim {
             }
         } catch (RocksDBException | IOException e) {
             LOG.warn("Cannot free garbage in {}: {}", dir, e.toString());
+        }
+    }
+
+    /** The segments of removed replicas, which the store would delete once it is open. */
+    private static void deleteRemoved(Path dir, List<String> families) {
+        try (SegmentFiles files = new SegmentFiles(dir.resolve(ChunkStores.SEGMENTS), () -> 0)) {
+            files.foldersBut(Set.copyOf(families)).forEach(files::deleteFolder);
+            DurableFiles.sync(dir.resolve(ChunkStores.SEGMENTS));
+        } catch (IOException | StoreException e) {
+            LOG.warn("Cannot delete removed replicas in {}: {}", dir, e.toString());
         }
     }
 
@@ -111,21 +129,30 @@ public final class OfflineReclaim {
             String name = new String(handle.getName(), StandardCharsets.UTF_8);
             Path folder = dir.resolve(ChunkStores.SEGMENTS).resolve(name);
             OfflineReclaim group = new OfflineReclaim(db, handle, folder);
-            if (Files.isDirectory(folder)
-                    && !unreadable.contains(name)
-                    && group.scan(ChunkKeys.OLD_LOGGED_RUN, record -> {}) == 0) {
-                group.deleteUnused();
+            if (Files.isDirectory(folder) && !unreadable.contains(name)) {
+                group.attempt(group::deleteUnused);
                 groups.add(group);
             }
         }
         for (OfflineReclaim group : groups) {
-            if (!isEnough.getAsBoolean()) {
-                group.punchHoles(isEnough);
+            if (!group.emptiest.isEmpty() && !isEnough.getAsBoolean()) {
+                group.attempt(() -> group.punchHoles(isEnough));
             }
         }
     }
 
+    private void attempt(Step step) {
+        try {
+            step.run();
+        } catch (RocksDBException | IOException e) {
+            LOG.warn("Cannot free garbage in {}: {}", folder, e.toString());
+        }
+    }
+
     private void deleteUnused() throws RocksDBException, IOException {
+        if (scan(ChunkKeys.OLD_LOGGED_RUN, record -> {}) > 0) {
+            return;
+        }
         Map<Long, Long> liveBytes = new HashMap<>();
         LoggedStripe.RunVisitor count =
                 (segment, blocks) ->

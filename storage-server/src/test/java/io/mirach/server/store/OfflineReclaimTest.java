@@ -11,10 +11,11 @@ import io.mirach.server.store.format.LoggedBlock;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.Comparator;
+import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
@@ -74,13 +75,7 @@ class OfflineReclaimTest {
 
     @Test
     void nothingGoesIfATableIsDamagedOrMissing() throws IOException {
-        Path table;
-        try (Stream<Path> files = Files.list(dir)) {
-            table =
-                    files.filter(file -> file.toString().endsWith(".sst"))
-                            .max(Comparator.naturalOrder())
-                            .orElseThrow();
-        }
+        Path table = Collections.max(tables());
         byte[] bytes = Files.readAllBytes(table);
         Arrays.fill(bytes, 0, bytes.length / 2, (byte) 1);
         Files.write(table, bytes);
@@ -89,6 +84,48 @@ class OfflineReclaimTest {
         OfflineReclaim.run(dir, () -> false);
 
         assertThat(segments().toFile().list()).hasSize(4);
+    }
+
+    @Test
+    void aGroupThatCannotBeReadDoesNotStopTheOthers() throws IOException {
+        UUID other = new UUID(3, 4);
+        try (StoreMemory memory = new StoreMemory(StoreConfigs.flushed());
+                ChunkStores stores = ChunkStores.open(dir, memory);
+                ChunkBatch batch = stores.chunkStore(other).begin()) {
+            batch.putLoggedBlock(LAYER, 0, new LoggedBlock(0, 1, 0), false);
+            batch.commit(new LogPosition(1, 1));
+        }
+        for (Path table : tables()) {
+            byte[] bytes = Files.readAllBytes(table);
+            if (new String(bytes, StandardCharsets.ISO_8859_1).contains("pg-" + other)) {
+                bytes[0] ^= 1;
+                Files.write(table, bytes);
+            }
+        }
+        Path folder = Files.createDirectories(segments().resolveSibling("pg-" + other));
+        Path kept = Files.createFile(folder.resolve("2"));
+
+        OfflineReclaim.run(dir, () -> false);
+
+        assertThat(kept).exists();
+        assertThat(FileSpace.allocatedBytes(segment(2))).isLessThan(10L * Block.BYTES);
+    }
+
+    @Test
+    void theSegmentsOfARemovedReplicaGoToo() throws IOException {
+        Path dropped = Files.createDirectories(segments().resolveSibling("dropped-" + GROUP));
+        Files.createFile(dropped.resolve("1"));
+
+        OfflineReclaim.run(dir, () -> false);
+
+        assertThat(dropped).doesNotExist();
+        requireFlushedBlocks();
+    }
+
+    private List<Path> tables() throws IOException {
+        try (Stream<Path> files = Files.list(dir)) {
+            return files.filter(file -> file.toString().endsWith(".sst")).sorted().toList();
+        }
     }
 
     private void write(int segment, IntStream blocks, StoreConfig config) throws IOException {

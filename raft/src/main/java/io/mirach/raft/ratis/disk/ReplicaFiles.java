@@ -60,6 +60,16 @@ public final class ReplicaFiles {
         return new ReplicaFiles(storageDir, lost);
     }
 
+    /** After this, no power cut brings a purged segment back into its log. Blocks. */
+    public void syncPurges() throws IOException {
+        for (UUID group : found()) {
+            Path current = storageDir.resolve(group.toString()).resolve("current");
+            if (Files.isDirectory(current)) {
+                DurableFiles.sync(current);
+            }
+        }
+    }
+
     /** The lost groups, and why each is lost. */
     public Map<UUID, String> lost() {
         return Map.copyOf(lost);
