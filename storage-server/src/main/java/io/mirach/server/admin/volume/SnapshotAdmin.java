@@ -36,14 +36,11 @@ import io.mirach.server.time.ClusterClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** The admin API's part about snapshots, on the meta leader. Blocks. Thread-safe. */
@@ -299,8 +296,8 @@ public final class SnapshotAdmin {
      */
     public List<SnapshotView> createSet(
             CreateSnapshotSetRequest request, Optional<IdempotencyKey> key) {
-        List<SnapshotName> names = request.names();
-        Taken begun = take(key, image -> idsOf(image, names), ids -> setOf(ids, names));
+        NamedSet named = new NamedSet(request.names());
+        Taken begun = take(key, named::volumesIn, ids -> named.command(ids, clock.millis()));
         Creations.Made made = begun.made();
         long set = made.id();
         ClusterImage image =
@@ -321,43 +318,7 @@ public final class SnapshotAdmin {
                     ? goneSince(String.join(", ", request.snapshots()))
                     : setAborted(request, late(set));
         }
-        return made.repeatedKey().isPresent() ? inOrderOf(names, taken) : taken;
-    }
-
-    private static List<VolumeId> idsOf(ClusterImage image, List<SnapshotName> names) {
-        return names.stream()
-                .map(name -> ClusterService.requireVolume(image, name.volume()).id())
-                .toList();
-    }
-
-    private MetaCommand setOf(List<VolumeId> ids, List<SnapshotName> names) {
-        return new SnapshotCommand.CreateSnapshotSet(
-                IntStream.range(0, ids.size())
-                        .mapToObj(
-                                i ->
-                                        new SnapshotCommand.NewSnapshot(
-                                                ids.get(i), names.get(i).name()))
-                        .toList(),
-                clock.millis());
-    }
-
-    /** Snapshots of renamed volumes fill the positions that the others leave. */
-    private static List<SnapshotView> inOrderOf(List<SnapshotName> names, List<SnapshotView> all) {
-        Map<SnapshotName, SnapshotView> left = new LinkedHashMap<>();
-        all.forEach(view -> left.put(new SnapshotName(view.volume(), view.name()), view));
-        List<SnapshotView> ordered = new ArrayList<>();
-        for (SnapshotName name : names) {
-            Stream<SnapshotName> renamed =
-                    left.keySet().stream()
-                            .filter(now -> now.name().equals(name.name()) && !names.contains(now));
-            Optional.of(name)
-                    .filter(left::containsKey)
-                    .or(renamed::findFirst)
-                    .map(left::remove)
-                    .ifPresent(ordered::add);
-        }
-        ordered.addAll(left.values());
-        return ordered;
+        return made.repeatedKey().isPresent() ? named.inOrder(taken) : taken;
     }
 
     private static Stream<Snapshot> ofSet(Volume volume, long set) {
