@@ -23,7 +23,8 @@ class NoQuorumIT {
         try (ClosedCluster cluster = new ClosedCluster(folder, 3, Optional.empty())) {
             Credentials viewer = cluster.user(Role.VIEWER, "vera");
             Credentials tenant = cluster.user(Role.PROJECT_USER, "tom", "default");
-            int last = cluster.nodes.indexOf(cluster.admin().status().metaLeader().orElseThrow());
+            Credentials stranger = cluster.withToken(new Token(1, Token.newSecret()));
+int last = cluster.nodes.indexOf(cluster.admin().status().metaLeader().orElseThrow());
             String missing = cluster.nodes.name((last + 1) % 3);
             cluster.nodes.stop((last + 1) % 3);
             cluster.nodes.stop((last + 2) % 3);
@@ -47,7 +48,7 @@ class NoQuorumIT {
             var toViewer = volumes(cluster, last, viewer);
             var toTenant = volumes(cluster, last, tenant);
             var toStranger =
-                    volumes(cluster, last, cluster.withToken(new Token(1, Token.newSecret())));
+                    volumes(cluster, last, stranger);
             assertThat(toViewer.join()).contains("NOT_READY", "no quorum", missing, "bring back");
             assertThat(toTenant.join()).contains("NOT_READY", "operators").doesNotContain(missing);
             assertThat(toStranger.join())
