@@ -133,6 +133,7 @@ public final class ClusterMember implements AutoCloseable {
                         heartbeats::unansweredMs,
                         links.connections()::request,
                         () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
+        heartbeats.onAnswer(reply -> rollCall.heardByLeader(reply.lastSeenMs()));
         this.forwarding =
                 new LeaderForwarding(
                         config.name(),

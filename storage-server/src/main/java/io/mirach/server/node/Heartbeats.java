@@ -24,6 +24,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,6 +50,7 @@ final class Heartbeats {
     private final ReportedReplicas reported =
             new ReportedReplicas(ThreadLocalRandom.current().nextLong());
     private final long run = ThreadLocalRandom.current().nextLong();
+    private volatile Consumer<HeartbeatReply> listener = reply -> {};
     private final AtomicBoolean underWay = new AtomicBoolean();
     private volatile Optional<Answer> lastAnswer = Optional.empty();
 
@@ -65,6 +67,11 @@ final class Heartbeats {
         this.backfills = backfills;
         this.meta = meta;
         this.map = map;
+    }
+
+    /** Tells it each answer as the leader sent it. */
+    void onAnswer(Consumer<HeartbeatReply> only) {
+        listener = only;
     }
 
     /** Begins to beat; ends with the thread. */
@@ -205,6 +212,10 @@ final class Heartbeats {
     private CompletableFuture<HeartbeatReply> send(NodeHeartbeat heartbeat, Duration deadline) {
         return meta.call(Opcode.HEARTBEAT, heartbeat, deadline)
                 .thenApply(body -> JsonBody.decode(body, HeartbeatReply.class))
-                .thenApply(reply -> lastAnswer().map(reply::after).orElse(reply));
+                .thenApply(
+                        reply -> {
+                            listener.accept(reply);
+                            return lastAnswer().map(reply::after).orElse(reply);
+                        });
     }
 }

@@ -24,7 +24,7 @@ class NoQuorumIT {
             Credentials viewer = cluster.user(Role.VIEWER, "vera");
             Credentials tenant = cluster.user(Role.PROJECT_USER, "tom", "default");
             Credentials stranger = cluster.withToken(new Token(1, Token.newSecret()));
-int last = cluster.nodes.indexOf(cluster.admin().status().metaLeader().orElseThrow());
+            int last = cluster.nodes.indexOf(cluster.admin().status().metaLeader().orElseThrow());
             String missing = cluster.nodes.name((last + 1) % 3);
             cluster.nodes.stop((last + 1) % 3);
             cluster.nodes.stop((last + 2) % 3);
@@ -47,8 +47,7 @@ int last = cluster.nodes.indexOf(cluster.admin().status().metaLeader().orElseThr
                     .containsExactly(cluster.nodes.name(last));
             var toViewer = volumes(cluster, last, viewer);
             var toTenant = volumes(cluster, last, tenant);
-            var toStranger =
-                    volumes(cluster, last, stranger);
+            var toStranger = volumes(cluster, last, stranger);
             assertThat(toViewer.join()).contains("NOT_READY", "no quorum", missing, "bring back");
             assertThat(toTenant.join()).contains("NOT_READY", "operators").doesNotContain(missing);
             assertThat(toStranger.join())

@@ -55,6 +55,12 @@ public final class RollCall {
         this.monotonicMs = monotonicMs;
     }
 
+    /** Keeps the ages, because the next leader may never hear some of these nodes. Never blocks. */
+    public void heardByLeader(Map<String, Long> lastSeenMs) {
+        long nowMs = monotonicMs.getAsLong();
+        lastSeenMs.forEach((node, ageMs) -> answeredAtMs.merge(node, nowMs - ageMs, Math::max));
+    }
+
     /** Returns what the meta leader last told this node, corrected if there is an outage. */
     public ClusterView correct(ClusterView told, Caller caller) {
         OptionalLong silentMs = leaderSilentMs.get();
@@ -65,7 +71,7 @@ public final class RollCall {
         Set<String> answering = currentRound(told.nodes()).join().answering();
         List<NodeSummary> nodes =
                 told.nodes().stream()
-                        .map(node -> corrected(node, answering.contains(node.name()), ageMs))
+                        .map(node -> corrected(node, answering.contains(node.name())))
                         .toList();
         List<NodeSummary> missing =
                 in(NodeSummary.State.DOWN, nodes).stream()
@@ -146,13 +152,9 @@ public final class RollCall {
                         });
     }
 
-    private NodeSummary corrected(NodeSummary node, boolean answers, long ageMs) {
-        long seenMs = node.lastSeenMs() < 0 || ageMs < 0 ? -1 : node.lastSeenMs() + ageMs;
+    private NodeSummary corrected(NodeSummary node, boolean answers) {
         Long atMs = answeredAtMs.get(node.name());
-        if (atMs != null) {
-            long pingedMs = monotonicMs.getAsLong() - atMs;
-            seenMs = seenMs < 0 ? pingedMs : Math.min(seenMs, pingedMs);
-        }
+        long seenMs = atMs == null ? -1 : monotonicMs.getAsLong() - atMs;
         return new NodeSummary(
                 node.name(),
                 node.nativeAddress(),

@@ -52,5 +52,4 @@ record NamedSet(List<SnapshotName> names) {
         ordered.addAll(left.values());
         return ordered;
     }
-
 }

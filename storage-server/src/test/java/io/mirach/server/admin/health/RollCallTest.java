@@ -69,6 +69,9 @@ class RollCallTest {
 
     @Test
     void onlyMembersCountForTheQuorumAndAgesGrow() {
+        rollCall.heardByLeader(Map.of("b", 500L));
+        rollCall.heardByLeader(Map.of("c", 500L));
+        nowMs += 20_000;
         ClusterView view = look();
         assertThat(view.metaLeader()).isEmpty();
         assertThat(view.nodes())
