@@ -34,6 +34,8 @@ final class WriteOrder {
         private List<CompletableFuture<Void>> earlier = List.of();
         // Whether it may have been sent before something that another connection has done.
         private boolean overtaken;
+        // How many had entered when it arrived.
+        private long connections;
         // Null until another write waits for this one.
         private CompletableFuture<Void> settled;
 
@@ -94,12 +96,19 @@ final class WriteOrder {
                 own.knownConnections != connections
                         || own.wasOvertakenInHandshake()
                         || latest.mayOverlap(write.number, own.knownNumber);
-        if (overtaken || own.knownNumber == write.number - 1) {
+        if (!overtaken && own.knownNumber == write.number - 1) {
             own.knownNumber = write.number;
         }
-        own.knownConnections = connections;
-        own.precedingWriteNanos = OptionalLong.empty();
+        write.connections = connections;
         return overtaken;
+    }
+
+    /** Not before the proof: a closed connection still delivers the writes before its DISC. */
+    private synchronized void confirmed(Write write) {
+        Connection own = write.connection;
+        own.knownNumber = Math.max(own.knownNumber, write.number);
+        own.knownConnections = Math.max(own.knownConnections, write.connections);
+        own.precedingWriteNanos = OptionalLong.empty();
     }
 
     private List<CompletableFuture<Void>> overlapping(Write write) {
@@ -147,7 +156,7 @@ final class WriteOrder {
         // The client has outlived the other connections' writes, and their beginnings, up to these.
         private long knownNumber = lastNumber;
         private long knownConnections = connections;
-        // The volume's last write before this connection entered; empty once it has written.
+        // The volume's last write before this connection entered; empty after a proof.
         private OptionalLong precedingWriteNanos =
                 lastNumber == 0 ? OptionalLong.empty() : OptionalLong.of(lastWriteNanos);
 
@@ -192,17 +201,19 @@ final class WriteOrder {
             CompletableFuture<Void> ready =
                     CompletableFuture.allOf(write.earlier.toArray(CompletableFuture<?>[]::new));
             if (write.overtaken) {
-                ready = CompletableFuture.allOf(ready, confirmOrRelease(data));
+                ready = CompletableFuture.allOf(ready, confirmOrRelease(write, data));
             }
             return ready.thenCompose(settled -> start.get())
                     .whenComplete((done, failure) -> end(write));
         }
 
-        private CompletableFuture<Void> confirmOrRelease(ByteBuf data) {
+        private CompletableFuture<Void> confirmOrRelease(Write write, ByteBuf data) {
             return client.confirm()
                     .whenComplete(
                             (there, gone) -> {
-                                if (gone != null) {
+                                if (gone == null) {
+                                    confirmed(write);
+                                } else {
                                     data.release();
                                 }
                             });

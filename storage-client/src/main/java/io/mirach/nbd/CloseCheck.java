@@ -62,7 +62,8 @@ final class CloseCheck {
             return latest;
         }
         // It fails only if the event loop has ended, which has closed the connection.
-        return latest.thenComposeAsync(done -> isRecent() ? latest : run(), channel.eventLoop())
+        return latest.thenComposeAsync(
+                        done -> isRecent() ? latest : run(MAX_AHEAD_BYTES), channel.eventLoop())
                 .exceptionally(ended -> null);
     }
 
@@ -70,8 +71,17 @@ final class CloseCheck {
         return System.nanoTime() - sentNanos < RECENT_NANOS;
     }
 
-    CompletableFuture<Void> run() {
-        if (channel.isActive() && maySend.getAsBoolean() && writer.aheadBytes() < MAX_AHEAD_BYTES) {
+    /**
+     * Gets a byte even if writes have used up theirs. A probe then has its bytes again once one of
+     * those writes is answered.
+     */
+    void onInputShutdown() {
+        onReadingStopped();
+        run(MAX_AHEAD_BYTES + 1);
+    }
+
+    private CompletableFuture<Void> run(int maxAheadBytes) {
+        if (channel.isActive() && maySend.getAsBoolean() && writer.aheadBytes() < maxAheadBytes) {
             writer.sendAhead();
         }
         long waitMicros = closeIfReset();

@@ -399,8 +399,7 @@ final class Transmission implements Phase, RequestReader.Listener, ClientPresenc
     @Override
     public void onInputShutdown() {
         if (!orderly) {
-            closeCheck.onReadingStopped();
-            closeCheck.run();
+            closeCheck.onInputShutdown();
         }
     }
 

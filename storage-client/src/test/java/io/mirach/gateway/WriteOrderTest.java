@@ -171,6 +171,19 @@ class WriteOrderTest {
         assertThat(contentOf(0)).isEqualTo(2);
     }
 
+    /** Requests before a DISC keep coming after the connection has closed. */
+    @Test
+    void aDroppedWriteDoesNotClearTheWayForTheNext() {
+        first.write(0, block(1)).join();
+        second.write(0, block(2)).join();
+        second.write(BLOCK, block(2)).join();
+        client.answer = CompletableFuture.failedFuture(new IllegalStateException("closed"));
+        assertThat(first.write(0, block(1))).isCompletedExceptionally();
+        assertThat(first.write(BLOCK, block(1))).isCompletedExceptionally();
+        assertThat(contentOf(BLOCK)).isEqualTo(2);
+        assertThat(first.write(2 * BLOCK, block(1))).isCompleted();
+    }
+
     @Test
     void aClientIsAskedIfOthersWroteDuringItsHandshake() {
         Client slow = new Client();

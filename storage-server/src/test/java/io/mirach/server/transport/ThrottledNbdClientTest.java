@@ -4,12 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.mirach.model.IoLimits;
+import io.mirach.model.trust.Caller;
 import io.mirach.nbd.ExportCatalog;
 import io.mirach.nbd.ExportDescription;
 import io.mirach.nbd.NbdAddress;
 import io.mirach.nbd.NbdExport;
 import io.mirach.nbd.NbdLimits;
 import io.mirach.nbd.NbdServer;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import io.mirach.protocol.Opcode;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -109,6 +113,25 @@ class ThrottledNbdClientTest extends ClientOnFakeCluster implements ExportCatalo
         limit(IoLimits.NONE);
         left.join();
         assertThat(cluster.blocks.effects()).isEqualTo(writes);
+    }
+
+    @Test
+    void aCloseCancelsWritesThatHaveLongWaitedForANode() throws IOException {
+        cluster.fault =
+                (node, opcode, body, real) -> {
+                    if (opcode != Opcode.WRITE) {
+                        return real.handle(Caller.anyone(""), body);
+                    }
+                    body.release();
+                    return CompletableFuture.failedFuture(
+                            new MirachException(ErrorCode.BACK_PRESSURED, "freeing space"));
+                };
+        socket.write(requests(WRITE, TOO_MANY, 1));
+        limit(new IoLimits(20, 20, 0, 0, 10));
+        // The checks before two of the writes.
+        assertThat(socket.socket().getInputStream().readNBytes(2)).hasSize(2);
+        socket.close();
+        await().until(left::isDone);
     }
 
     @Test
