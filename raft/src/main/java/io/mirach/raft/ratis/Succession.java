@@ -71,7 +71,12 @@ final class Succession {
             Optional<RetiredReplica> retired = replicas.retired(group);
             if (retired.isPresent()
                     && retired.get().beginning().filter(RetiredReplica.Beginning::made).isEmpty()) {
-                finish(group, retired.get());
+                try {
+                    finish(group, retired.get());
+                } catch (StateDamagedException e) {
+                    // It stays quarantined. The other groups of the data dir do not depend on it.
+                    LOG.error("{} cannot be recovered from the replica here", group, e);
+                }
             }
         }
     }

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.mirach.raft.RaftHostConfig;
 import io.mirach.raft.ReplicaLostException;
+import io.mirach.raft.StateDamagedException;
 import io.mirach.raft.ratis.TestCluster.Node;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -163,6 +164,28 @@ class SuccessionIT {
     @Test
     void startFinishesWhatWasCutOffAfterTheStateWasHandedOver() {
         requireFinishedAfter((survivor, group) -> survivor.afterHandOver = SuccessionIT::crash);
+    }
+
+    @Test
+    void survivorWithAnUnreadableStateDoesNotKeepOtherGroupsFromStarting() {
+        try (TestCluster cluster = new TestCluster(directory, 1, TestCluster::quick)) {
+            UUID damaged = cluster.createGroup();
+            UUID other = cluster.createGroup();
+            write(cluster, damaged, "a", 1);
+            List<String> expected = write(cluster, other, "b", 1);
+            Node node = cluster.leader(damaged);
+            node.beforeHandOver =
+                    () -> {
+                        throw new StateDamagedException("bad sector");
+                    };
+            assertThatThrownBy(() -> get(node.host.succeed(damaged, UUID.randomUUID(), node.peer)))
+                    .isInstanceOf(StateDamagedException.class);
+            node.stop();
+            node.start();
+            assertThat(node.host.lostGroups()).containsOnlyKeys(damaged);
+            assertThat(node.host.salvage(damaged)).isEmpty();
+            requireContents(cluster, other, expected);
+        }
     }
 
     @Test

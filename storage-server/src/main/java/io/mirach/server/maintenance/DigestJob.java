@@ -27,7 +27,7 @@ final class DigestJob {
 
     final UUID group;
     final DigestOrder order;
-    final BooleanSupplier isSpaceLow;
+    private final BooleanSupplier isSpaceLow;
     private final StateExport state;
     private final DamageListener damageListener;
     // Guarded by this.
@@ -72,7 +72,19 @@ final class DigestJob {
         if (!isRunning()) {
             return -1;
         }
-        return order.piece().equals(Optional.of(DigestPiece.RECORDS)) ? 0 : order.urgent() ? 1 : 2;
+        return isOfRecords() ? 0 : order.urgent() ? 1 : 2;
+    }
+
+    /**
+     * The records are hashed even on a full disk: that is quick, and a new replica's vote waits for
+     * it.
+     */
+    boolean lacksSpace() {
+        return !isOfRecords() && isSpaceLow.getAsBoolean();
+    }
+
+    private boolean isOfRecords() {
+        return order.piece().equals(Optional.of(DigestPiece.RECORDS));
     }
 
     /** Does not wait for a step. */

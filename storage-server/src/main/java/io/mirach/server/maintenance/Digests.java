@@ -187,7 +187,7 @@ public final class Digests implements AutoCloseable {
                 if (!awaitDue(job)) {
                     continue;
                 }
-                if (job.isSpaceLow.getAsBoolean()) {
+                if (job.lacksSpace()) {
                     // What has been overwritten since cannot be freed while the state is held.
                     job.giveUp("the disk is nearly full");
                     continue;

@@ -377,6 +377,16 @@ class DigestTest {
     }
 
     @Test
+    void recordsAreHashedOnAFullDiskSinceAVoteWaitsForThem() {
+        fill();
+        try (Digests digests = digests(FAST)) {
+            DigestOrder order = new DigestOrder(1, List.of(DIR), Optional.of(DigestPiece.RECORDS));
+            digests.begin(DIR, Replica.GROUP, order, leader.machine.export(), () -> true);
+            assertThat(ended(digests, 1).state()).isEqualTo(ReplicaDigest.State.DONE);
+        }
+    }
+
+    @Test
     void damageIsReported() {
         fill();
         leader.machine.checkpoint();
