@@ -175,6 +175,7 @@ final class BackupRestoreCommand extends ChangeCommand {
             Backup backup = store.catalog().find(source().name(), atMs, number, Set.of());
             if (!namesChain(backup.id())) {
                 tellChoice(
+                        source().name(),
                         backup.id(),
                         store.chains().stream().filter(source()::means).map(StoredChainView::id));
             }
@@ -295,12 +296,12 @@ final class BackupRestoreCommand extends ChangeCommand {
             BackupClient client = new BackupClient(admin);
             List<ChainView> chains = client.chains();
             RestoreView ordered = client.restore(body(source().name()));
-            tellChoice(
-                    ordered.backup(),
-                    chains.stream()
-                            .filter(source()::means)
-                            .filter(BackupRestoreCommand::mayHaveBackups)
-                            .map(ChainView::id));
+            if (!namesChain(ordered.backup())) {
+                tellChoice(
+                        source().name(),
+                        ordered.backup(),
+                        histories(client, chains, ordered.backup().chain()));
+            }
             finish(client, ordered, out);
         }
     }
@@ -309,20 +310,39 @@ final class BackupRestoreCommand extends ChangeCommand {
         return backup.chain().toString().equals(source().name());
     }
 
+    /** Only the store knows another cluster's chains. Tenants never restore from those. */
+    private Stream<UUID> histories(BackupClient client, List<ChainView> own, UUID chosen) {
+        if (own.stream().anyMatch(chain -> chain.id().equals(chosen))) {
+            return own.stream()
+                    .filter(source()::means)
+                    .filter(BackupRestoreCommand::mayHaveBackups)
+                    .map(ChainView::id);
+        }
+        try {
+            return client.storedChains(store()).stream()
+                    .filter(source()::means)
+                    .map(StoredChainView::id);
+        } catch (MirachException e) {
+            // The restore is running, so the command must not fail.
+            progress().tell("note: cannot check the store for other histories: " + e.getMessage());
+            return Stream.empty();
+        }
+    }
+
     /** A recovered meta group may have missed all backups of a chain. */
     private static boolean mayHaveBackups(ChainView chain) {
         return chain.backups() > 0 || chain.state() == ChainView.State.ENDED;
     }
 
     /** The chains of one name are separate histories, such as before and after a recovery. */
-    private void tellChoice(BackupId chosen, Stream<UUID> candidates) {
+    private void tellChoice(String volume, BackupId chosen, Stream<UUID> candidates) {
         List<String> others =
                 candidates.filter(id -> !id.equals(chosen.chain())).map(UUID::toString).toList();
         if (!others.isEmpty()) {
             PrintWriter err = spec.commandLine().getErr();
             err.printf(
                     "note: this is backup %s of chain %s. To restore another history of '%s', name its chain: %s%n",
-                    chosen.number(), chosen.chain(), source().name(), String.join(", ", others));
+                    chosen.number(), chosen.chain(), volume, String.join(", ", others));
             err.flush();
         }
     }
@@ -360,6 +380,10 @@ final class BackupRestoreCommand extends ChangeCommand {
                                         volume, its -> client.restore(body(own, setsAtMs)));
                         pinSet(restore, newest, setsAtMs);
                         ordered.add(restore);
+                        tellChoice(
+                                volume,
+                                restore.backup(),
+                                own.stream().map(each -> each.id().chain()));
                     } catch (MirachException e) {
                         failures.put(volume, ofOneVolume(e));
                     }

@@ -267,6 +267,32 @@ class BackupCommandsTest extends CliOnFakeServer {
                 .containsExactly(false, true, false);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"--all --from paris", "paris/a"})
+    void aRestoreOfAnotherClustersBackupsNamesTheOtherHistories(String what) {
+        StoredChainView older = stored("a");
+        StoredChainView newer = new StoredChainView(ID, 1, older.newest(), Optional.empty());
+        server.on("GET /v1/backup-stores/paris/chains", List.of(older, newer))
+                .on("GET " + CHAINS, List.of())
+                .on("GET /v1/volumes", List.of())
+                .on("GET /v1/restores", List.of())
+                .on(
+                        "POST /v1/restores",
+                        new RestoreView(
+                                7,
+                                "a",
+                                "default",
+                                "paris",
+                                new BackupId(ID, 1),
+                                0,
+                                RestoreView.State.RUNNING,
+                                Optional.empty(),
+                                Optional.empty()));
+
+        assertThat(mirach("backup restore --no-wait " + what).err())
+                .contains("backup 1 of chain " + ID, older.id().toString());
+    }
+
     @Test
     void restoringAllGoesOnAfterAFailureAndNamesWhatIsMissing() {
         RestoreView done =

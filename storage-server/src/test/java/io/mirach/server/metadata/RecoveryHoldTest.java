@@ -4,7 +4,10 @@ import static io.mirach.server.metadata.BackupSite.MINUTE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
+import io.mirach.admin.backup.BackupRestoreRequest;
 import io.mirach.admin.backup.BackupView;
+import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.admin.backup.work.JobReport;
 import io.mirach.admin.backup.work.WorkRequest;
 import io.mirach.admin.backup.work.WorkView;
@@ -12,13 +15,16 @@ import io.mirach.model.PlacementGroupId;
 import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.VolumeId;
 import io.mirach.model.trust.Caller;
+import io.mirach.model.trust.Role;
 import io.mirach.protocol.Json;
 import io.mirach.server.admin.backup.BackupDesk;
 import io.mirach.server.admin.backup.ChainAdmin;
+import io.mirach.server.admin.backup.FollowerAdmin;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.backup.Dispatch;
 import io.mirach.server.cluster.ClusterMap;
 import io.mirach.server.cluster.MetaGroup;
+import io.mirach.server.metadata.backup.BackupChange;
 import io.mirach.server.placement.Step;
 import io.mirach.server.placement.VolumeAgenda;
 import io.mirach.server.placement.VolumeStep;
@@ -42,6 +48,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** What the meta leader plans between {@code cluster recover} or {@code pg recover} and its end. */
 class RecoveryHoldTest {
     private static final PlacementGroupId GROUP = new PlacementGroupId(1);
+    private static final Caller TENANT =
+            new Caller(Role.PROJECT_USER, "alice", List.of("default"), "", "");
 
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
     private final BackupSite site = new BackupSite(1);
@@ -53,15 +61,48 @@ class RecoveryHoldTest {
         final DirectMetaLog log = new DirectMetaLog(site.state, state -> {});
         final Dispatch dispatch;
         final ChainAdmin admin;
+        final BackupDesk desk;
 
         Leader() {
+            this(Caller.anyone(""));
+        }
+
+        Leader(Caller caller) {
             MetaGroup meta = new MetaGroup(() -> Optional.of(log), null);
             meta.reached(site.state, 0);
             ClusterMap map = new ClusterMap(site.image(), thread);
             ClusterClock clock = AgreedClocks.following(() -> Instant.ofEpochMilli(site.nowMs));
             dispatch = new Dispatch(meta, map, clock);
             MetaLeader leader = new MetaLeader(map, meta, null, null, null, clock, null);
-            admin = new ChainAdmin(new BackupDesk(leader.as(Caller.anyone(""), "GET"), dispatch));
+            desk = new BackupDesk(leader.as(caller, "GET"), dispatch);
+            admin = new ChainAdmin(desk);
+        }
+
+        void restore(String source) {
+            new FollowerAdmin(desk, pool -> MetaFixtures.slots())
+                    .restore(
+                            new BackupRestoreRequest(
+                                    "paris",
+                                    source,
+                                    Optional.empty(),
+                                    Optional.empty(),
+                                    Optional.of("copy"),
+                                    Optional.empty()));
+        }
+
+        WorkView.Given question() {
+            return Awaitility.await().until(this::jobs, jobs -> !jobs.isEmpty()).get(0);
+        }
+
+        void answer(Object answer) throws JsonProcessingException {
+            dispatch.report(
+                            new JobReport(
+                                    "worker",
+                                    question().id(),
+                                    Optional.empty(),
+                                    Optional.empty(),
+                                    Optional.of(Json.mapper().writeValueAsString(answer))))
+                    .join();
         }
 
         List<WorkView.Given> jobs() {
@@ -205,6 +246,16 @@ class RecoveryHoldTest {
         assertThat(new Leader().begins(ofNew)).isTrue();
         assertThatThrownBy(() -> new Leader().admin.backUp(site.chain(db).id()))
                 .hasMessageContaining("paused");
+        assertThat(
+                        new Leader(TENANT)
+                                .desk
+                                .reports()
+                                .chain(site.chain(db).id())
+                                .problem()
+                                .orElseThrow()
+                                .message())
+                .contains("paused")
+                .doesNotContain("db");
         assertThat(hold().commandsToEnd(site.volume(db)))
                 .matches("mirach " + kind + " recover (pg1 )?--discard-old");
 
@@ -221,19 +272,52 @@ class RecoveryHoldTest {
 
         Future<List<BackupView>> listed =
                 thread.submit(() -> leader.admin.backupsOf(chain).toList());
-        WorkView.Given question =
-                Awaitility.await().until(leader::jobs, jobs -> !jobs.isEmpty()).get(0);
         List<BackupView> stored = List.of(new BackupView(2, site.nowMs, 1, 1, 1, 0, 0, false));
-        leader.dispatch
-                .report(
-                        new JobReport(
-                                "worker",
-                                question.id(),
-                                Optional.empty(),
-                                Optional.empty(),
-                                Optional.of(Json.mapper().writeValueAsString(stored))))
-                .join();
+        leader.answer(stored);
 
         assertThat(listed.get(30, TimeUnit.SECONDS)).isEqualTo(stored);
+    }
+
+    @Test
+    void aTenantFindsAChainWhoseBackupsWereAllMissed() throws Exception {
+        site.schedule(BackupSite.RULES, db);
+        UUID chain = site.chain(db).id();
+        recover("cluster");
+        Leader leader = new Leader(TENANT);
+        List<BackupView> stored = List.of(new BackupView(1, site.nowMs, 1, 1, 1, 0, 0, false));
+
+        Future<List<BackupView>> listed =
+                thread.submit(() -> leader.admin.backupsOf(chain).toList());
+        leader.answer(stored);
+        assertThat(listed.get(30, TimeUnit.SECONDS)).isEqualTo(stored);
+
+        thread.execute(() -> leader.restore("db"));
+        leader.answer(stored);
+        assertThat(leader.question().job())
+                .isEqualTo(
+                        new BackupJob.Find(
+                                site.backups().store("paris"),
+                                chain.toString(),
+                                Optional.empty(),
+                                Optional.empty(),
+                                Set.of()));
+    }
+
+    /** Its project may have been removed, and the name given to another tenant. */
+    @Test
+    void aChainThatWasBeingRemovedStaysHiddenFromTenants() {
+        site.backUp(site.schedule(BackupSite.RULES, db));
+        UUID chain = site.chain(db).id();
+        site.change(new BackupChange.Unschedule(chain));
+        site.change(new BackupChange.RemoveChain(chain, site.nowMs));
+        recover("cluster");
+        Leader leader = new Leader(TENANT);
+
+        assertThat(leader.desk.reports().chains()).isEmpty();
+        assertThatThrownBy(() -> leader.admin.backupsOf(chain)).hasMessageContaining("no chain");
+        for (String source : List.of("db", chain.toString())) {
+            assertThatThrownBy(() -> leader.restore(source)).hasMessageContaining("no such backup");
+        }
+        assertThat(new Leader().desk.reports().chains()).hasSize(1);
     }
 }

@@ -69,7 +69,7 @@ public final class BackupReports {
 
     /** One that is being removed may be of an earlier project of that name. */
     private boolean sees(Chain chain) {
-        return sees(chain.project()) && (tenant.isEmpty() || chain.phase() != Chain.Phase.REMOVING);
+        return sees(chain.project()) && (tenant.isEmpty() || !chain.mayBeRemoving());
     }
 
     Stream<Chain> visibleChains() {
@@ -124,7 +124,15 @@ public final class BackupReports {
     }
 
     Optional<Problem> pause(Schedule schedule) {
-        return plan.pause(schedule).map(this::told);
+        return plan.pause(schedule)
+                .map(
+                        why ->
+                                tenant.isEmpty()
+                                        ? why
+                                        : new Problem(
+                                                why.code(),
+                                                "backups are paused until a recovery is ended",
+                                                "ask an operator"));
     }
 
     static BackupView view(Chain.Kept kept) {

@@ -132,6 +132,15 @@ public record Chain(
         return kept.isEmpty() ? Optional.empty() : Optional.of(kept.get(kept.size() - 1));
     }
 
+    /**
+     * Whether its removal may have been ordered. A recovery of the meta group freezes such a chain
+     * too, and then only the missing key shows it.
+     */
+    public boolean mayBeRemoving() {
+        return phase == Phase.REMOVING
+                || (phase == Phase.FROZEN && key.isEmpty() && kept.isEmpty() && lastNumber > 0);
+    }
+
     /** Fails with NO_SUCH_BACKUP. */
     public Kept backup(long number) {
         return kept.stream()
