@@ -56,7 +56,7 @@ class ChaosIT {
 
     @Test
     void snapshotsBackupsAndAStandbyOutliveTheRecoveryOfAllGroups() throws Exception {
-        assertThat(runRegisters("cluster-recover", true).strikes()).hasSize(1);
+        assertThat(runRegisters("cluster-recover", false).strikes()).hasSize(1);
     }
 
     @Test

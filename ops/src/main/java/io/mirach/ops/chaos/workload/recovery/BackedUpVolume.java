@@ -54,6 +54,7 @@ final class BackedUpVolume {
     private final Path store;
     private final Gateway worker;
     private Optional<BackupId> beforeLoss = Optional.empty();
+    private int restores;
 
     /** Starts the worker. */
     BackedUpVolume(Cluster cluster, Contents contents, String volume) throws IOException {
@@ -191,7 +192,7 @@ final class BackedUpVolume {
 
     /** By the volume's name alone, so the cluster chooses the backup. */
     private void requireRestored(Content expected) throws InterruptedException {
-        String name = "restored-" + expected.ordinal() + "-" + volume;
+        String name = "restored-" + ++restores + "-" + volume;
         BackupRestoreRequest request =
                 new BackupRestoreRequest(
                         STORE,
