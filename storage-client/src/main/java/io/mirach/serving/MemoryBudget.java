@@ -2,26 +2,40 @@ package io.mirach.serving;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Bytes that all sessions of a gateway share. One part is lent without waiting, in shares that
  * shrink as it runs out. The other is a pool for one further request of each session. The pool
- * grants in the order asked, so that a large request is not starved by small ones. Thread-safe;
- * never blocks.
+ * grants in the order asked, so that a large request is not starved by small ones. A waiter leaves
+ * the queue early if its bytes can be lent. Thread-safe; never blocks.
  */
 public final class MemoryBudget {
     /** A wish for bytes, granted at once or later. */
     static final class Wish {
         private final long bytes;
         private final Runnable onGranted;
+        // What its session has borrowed.
+        private volatile long borrowedBytes;
+        private volatile boolean lent;
         private volatile boolean granted;
         private boolean cancelled;
 
-        private Wish(long bytes, Runnable onGranted) {
+        private Wish(long bytes, long borrowedBytes, Runnable onGranted) {
+            this.borrowedBytes = borrowedBytes;
             this.bytes = bytes;
             this.onGranted = onGranted;
+        }
+
+        void setBorrowedBytes(long borrowedBytes) {
+            this.borrowedBytes = borrowedBytes;
+        }
+
+        /** Whether it got lent bytes instead of the pool's. */
+        boolean isLent() {
+            return lent;
         }
 
         boolean isGranted() {
@@ -38,6 +52,8 @@ public final class MemoryBudget {
     private final long totalBytes;
     private final ArrayDeque<Wish> waiting = new ArrayDeque<>();
     private long freeBytes;
+    // Keeps giveBack off the lock while the queue is empty.
+    private volatile boolean mayHaveWaiters;
 
     /**
      * @param lentBytes given without waiting, by {@link #tryLend}
@@ -76,6 +92,24 @@ public final class MemoryBudget {
 
     void giveBack(long bytes) {
         lendableBytes.addAndGet(bytes);
+        if (mayHaveWaiters) {
+            lendToWaiters().forEach(grant -> grant.onGranted.run());
+        }
+    }
+
+    private synchronized List<Wish> lendToWaiters() {
+        List<Wish> grants = new ArrayList<>();
+        for (Iterator<Wish> wishes = waiting.iterator(); wishes.hasNext(); ) {
+            Wish wish = wishes.next();
+            if (tryLend(wish.bytes, wish.borrowedBytes)) {
+                wishes.remove();
+                wish.lent = true;
+                grants.add(wish);
+            }
+        }
+        grants.addAll(grantWhatFits());
+        mayHaveWaiters = !waiting.isEmpty();
+        return grants;
     }
 
     /**
@@ -140,15 +174,17 @@ public final class MemoryBudget {
      * @param bytes at most the total
      * @param onGranted called once, on any thread, perhaps before this returns; must not block
      */
-    Wish reserve(long bytes, Runnable onGranted) {
+    Wish reserve(long bytes, long borrowedBytes, Runnable onGranted) {
         if (bytes > totalBytes) {
             throw new IllegalArgumentException(bytes + " bytes of " + totalBytes);
         }
-        Wish wish = new Wish(bytes, onGranted);
+        Wish wish = new Wish(bytes, borrowedBytes, onGranted);
         List<Wish> grants;
         synchronized (this) {
             waiting.add(wish);
-            grants = grantWhatFits();
+            // Set first: a concurrent giveBack sees this, or its bytes are seen here.
+            mayHaveWaiters = true;
+            grants = lendToWaiters();
         }
         grants.forEach(grant -> grant.onGranted.run());
         return wish;
@@ -164,10 +200,12 @@ public final class MemoryBudget {
             wish.cancelled = true;
             if (wish.granted) {
                 freeBytes += wish.bytes;
+            } else if (wish.lent) {
+                lendableBytes.addAndGet(wish.bytes);
             } else {
                 waiting.remove(wish);
             }
-            grants = grantWhatFits();
+            grants = lendToWaiters();
         }
         grants.forEach(grant -> grant.onGranted.run());
     }

@@ -74,8 +74,7 @@ public final class SessionMemory<R extends Reservation> {
         if (heldBytes > 0 && heldBytes + bytes > maxBytes) {
             return false;
         }
-        if (budget.tryLend(bytes, borrowedBytes)) {
-            cancel();
+        if (wish == null ? budget.tryLend(bytes, borrowedBytes) : wish.isLent()) {
             borrowedBytes += bytes;
             return hold(request, bytes, Source.LENT);
         }
@@ -96,7 +95,7 @@ public final class SessionMemory<R extends Reservation> {
         if (budget.tryReserve(bytes)) {
             return true;
         }
-        wish = budget.reserve(bytes, onGranted);
+        wish = budget.reserve(bytes, borrowedBytes, onGranted);
         return false;
     }
 
@@ -118,6 +117,9 @@ public final class SessionMemory<R extends Reservation> {
         switch (request.source) {
             case LENT -> {
                 borrowedBytes -= bytes;
+                if (wish != null) {
+                    wish.setBorrowedBytes(borrowedBytes);
+                }
                 budget.giveBack(bytes);
             }
             case THROTTLED -> {

@@ -15,8 +15,8 @@ class MemoryBudgetTest {
     @Test
     void grantsInTheOrderAsked() {
         assertThat(budget.tryReserve(90)).isTrue();
-        budget.reserve(60, () -> granted.add("large"));
-        budget.reserve(5, () -> granted.add("small"));
+        budget.reserve(60, 0, () -> granted.add("large"));
+        budget.reserve(5, 0, () -> granted.add("small"));
         assertThat(granted).isEmpty();
         assertThat(budget.tryReserve(1)).isFalse();
         budget.release(55);
@@ -27,8 +27,8 @@ class MemoryBudgetTest {
     @Test
     void aCancelledWishLetsTheNextOneThrough() {
         assertThat(budget.tryReserve(90)).isTrue();
-        MemoryBudget.Wish large = budget.reserve(60, () -> granted.add("large"));
-        budget.reserve(5, () -> granted.add("small"));
+        MemoryBudget.Wish large = budget.reserve(60, 0, () -> granted.add("large"));
+        budget.reserve(5, 0, () -> granted.add("small"));
         budget.cancel(large);
         assertThat(granted).containsExactly("small");
         budget.cancel(large);
@@ -37,7 +37,7 @@ class MemoryBudgetTest {
 
     @Test
     void cancellingAGrantedWishGivesItsBytesBack() {
-        MemoryBudget.Wish wish = budget.reserve(60, () -> granted.add("it"));
+        MemoryBudget.Wish wish = budget.reserve(60, 0, () -> granted.add("it"));
         assertThat(granted).containsExactly("it");
         budget.cancel(wish);
         assertThat(budget.freeBytes()).isEqualTo(100);
@@ -46,7 +46,7 @@ class MemoryBudgetTest {
     @Test
     void releasingTooMuchIsAnError() {
         assertThatThrownBy(() -> budget.release(1)).isInstanceOf(IllegalStateException.class);
-        assertThatThrownBy(() -> budget.reserve(101, () -> {}))
+        assertThatThrownBy(() -> budget.reserve(101, 0, () -> {}))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 
@@ -58,7 +58,7 @@ class MemoryBudgetTest {
         for (int i = 0; i < 10_000; i++) {
             if (random.nextBoolean()) {
                 int bytes = random.nextInt(100);
-                budget.reserve(bytes, () -> held.add(bytes));
+                budget.reserve(bytes, 0, () -> held.add(bytes));
             } else if (!held.isEmpty()) {
                 budget.release(held.remove(random.nextInt(held.size())));
             }

@@ -17,9 +17,10 @@ class SessionMemoryTest {
     /** Its requests are all of one size, and never end. */
     private final class Guest implements SessionMemory.Needs<Reservation>, Turns {
         private final SessionMemory<Reservation> memory =
-                new SessionMemory<>(budget, 64 * MIB, this, () -> {});
+                new SessionMemory<>(budget, 64 * MIB, this, () -> this.wakeUps++);
         private final long requestBytes;
         private final boolean throttled;
+        private int wakeUps;
         private CompletableFuture<Void> turn = new CompletableFuture<>();
 
         Guest(long requestBytes, boolean throttled) {
@@ -88,6 +89,37 @@ class SessionMemoryTest {
             assertThat(new Guest(requestBytes, false).flood()).isPositive();
         }
         assertThat(new Guest((long) largeMib * MIB, false).flood()).isPositive();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRequestQueuedForAStalledPoolBorrowsWhatOthersReturn(boolean leaves) {
+        for (int i = 0; i < 5; i++) {
+            new Guest(32 * MIB, false).flood();
+        }
+        assertThat(budget.freeBytes()).isZero();
+        long othersBytes = 0;
+        while (budget.tryLend(MIB, 0)) {
+            othersBytes += MIB;
+        }
+        Guest guest = new Guest(4 * MIB, false);
+        Reservation request = new Reservation() {};
+        assertThat(guest.memory.reserve(request)).isFalse();
+
+        budget.giveBack(MIB);
+        assertThat(guest.wakeUps).isZero();
+        budget.giveBack(othersBytes - MIB);
+        assertThat(guest.wakeUps).isOne();
+
+        if (leaves) {
+            guest.memory.cancel();
+        } else {
+            assertThat(guest.memory.reserve(request)).isTrue();
+            assertThat(budget.lendableBytes()).isEqualTo(124 * MIB);
+            guest.memory.release(request);
+        }
+        assertThat(budget.lendableBytes()).isEqualTo(128 * MIB);
+        assertThat(budget.freeBytes()).isZero();
     }
 
     @Test

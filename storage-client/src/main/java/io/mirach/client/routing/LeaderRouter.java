@@ -1,6 +1,6 @@
 package io.mirach.client.routing;
 
-import io.mirach.client.transport.NeverConnected;
+import io.mirach.client.transport.NeverSent;
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.GroupTable;
@@ -251,14 +251,15 @@ public final class LeaderRouter {
     }
 
     private void send(Call call, Target target, boolean isScout) {
+        RoutedRequest request = call.request;
         ByteBuf body;
         try {
-            body = call.request.encode();
+            body = request.encode();
         } catch (RuntimeException e) {
             fail(call, e);
             return;
         }
-        Duration timeout = call.request.attemptTimeout(config.attemptTimeout());
+        Duration timeout = request.attemptTimeout(config.attemptTimeout());
         if (call.hasDeadline) {
             timeout = Duration.ofNanos(Math.min(timeout.toNanos(), Math.max(1, call.leftNanos())));
         }
@@ -274,7 +275,7 @@ public final class LeaderRouter {
                     });
         }
         connections
-                .request(target.address(), call.request.opcode(), body, timeout)
+                .request(target.address(), request.opcode(), body, timeout, request::abandoned)
                 .whenComplete((reply, failure) -> answered(call, target, reply, failure));
     }
 
@@ -290,7 +291,7 @@ public final class LeaderRouter {
             return;
         }
         call.lastFailure = e;
-        if (e.code().handling() == ErrorCode.Handling.UNKNOWN && !NeverConnected.caused(e)) {
+        if (e.code().handling() == ErrorCode.Handling.UNKNOWN && !NeverSent.caused(e)) {
             call.request.leftUnsettled();
         }
         switch (e.code()) {
@@ -398,9 +399,7 @@ public final class LeaderRouter {
         if (tell) {
             LOG.info("{}: led again, by data dir {}", group.name(), target.dataDir());
         }
-        for (Call each : waiting) {
-            route(each);
-        }
+        waiting.forEach(this::route);
     }
 
     private boolean endIfPointless(Call call) {

@@ -28,7 +28,7 @@ public interface RoutedRequest {
         return usual;
     }
 
-    /** Asked before each attempt: why it is pointless to go on, if it is. */
+    /** Asked until each attempt is sent: why it is pointless to go on, if it is. */
     default Optional<MirachException> abandoned() {
         return Optional.empty();
     }

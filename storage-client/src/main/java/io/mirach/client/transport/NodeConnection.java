@@ -56,35 +56,6 @@ final class NodeConnection {
     private static final WriteBufferWaterMark ENCRYPTED_BYTES =
             new WriteBufferWaterMark(512 << 10, 1 << 20);
 
-    /** A request, from its admission to its end. */
-    private static final class Call {
-        final Opcode opcode;
-        final int bodyBytes;
-        final long deadlineNanos;
-        final CompletableFuture<ByteBuf> reply = new CompletableFuture<>();
-        // Until it is written.
-        private ByteBuf body;
-
-        Call(Opcode opcode, ByteBuf body, long deadlineNanos) {
-            this.opcode = opcode;
-            this.body = body;
-            this.bodyBytes = body.readableBytes();
-            this.deadlineNanos = deadlineNanos;
-        }
-
-        ByteBuf takeBody() {
-            ByteBuf taken = body;
-            body = null;
-            return taken;
-        }
-
-        void dropBody() {
-            if (body != null) {
-                takeBody().release();
-            }
-        }
-    }
-
     private final NodeAddress address;
     private final TransportConfig config;
     private final Supplier<Hello> greeting;
@@ -137,8 +108,12 @@ final class NodeConnection {
     }
 
     /** See {@link NodeConnections#request}. */
-    CompletableFuture<ByteBuf> request(Opcode opcode, ByteBuf body, Duration timeout) {
-        Call call = new Call(opcode, body, System.nanoTime() + timeout.toNanos());
+    CompletableFuture<ByteBuf> request(
+            Opcode opcode,
+            ByteBuf body,
+            Duration timeout,
+            Supplier<Optional<MirachException>> abandoned) {
+        Call call = new Call(opcode, body, System.nanoTime() + timeout.toNanos(), abandoned);
         int requests = requestsInFlight.incrementAndGet();
         long bytes = bytesInFlight.addAndGet(call.bodyBytes);
         if (requests > config.maxRequestsInFlight() || bytes > config.maxBytesInFlight()) {
@@ -253,7 +228,8 @@ final class NodeConnection {
 
     private void writeWaiting() {
         while (!unwritten.isEmpty() && takesMore()) {
-            write(unwritten.remove());
+            Call call = unwritten.remove();
+            call.abandoned.get().ifPresentOrElse(why -> fail(call, why), () -> write(call));
         }
         channel.flush();
     }
@@ -289,9 +265,10 @@ final class NodeConnection {
     }
 
     private void fail(Call call, MirachException cause) {
+        MirachException failure = call.isWritten() ? cause : NeverSent.mark(cause);
         call.dropBody();
         release(call);
-        call.reply.completeExceptionally(cause);
+        call.reply.completeExceptionally(failure);
     }
 
     private void release(Call call) {
@@ -316,6 +293,7 @@ final class NodeConnection {
             String detail = address + ": no answer to " + call.opcode;
             fail(call, new MirachException(ErrorCode.TIMEOUT, detail));
         }
+        dropAbandoned();
         if (probe.begin(nextId - FIRST_ID, System.nanoTime())) {
             ping(TIMED_PING_ID);
         }
@@ -337,6 +315,17 @@ final class NodeConnection {
             ping(PING_ID);
         }
         loop.schedule(this::tick, TICK_MS, TimeUnit.MILLISECONDS);
+    }
+
+    private void dropAbandoned() {
+        List<Runnable> failures = new ArrayList<>();
+        unwritten.removeIf(
+                call -> {
+                    Optional<MirachException> abandoned = call.abandoned.get();
+                    abandoned.ifPresent(why -> failures.add(() -> fail(call, why)));
+                    return abandoned.isPresent();
+                });
+        failures.forEach(Runnable::run);
     }
 
     private static void takeOverdue(Iterator<Call> calls, long now, List<Call> overdue) {
@@ -370,7 +359,7 @@ final class NodeConnection {
         if (closedBy != null) {
             return;
         }
-        MirachException cause = greeted ? reason : NeverConnected.mark(reason);
+        MirachException cause = greeted ? reason : NeverSent.mark(reason);
         closedBy = cause;
         LOG.debug("connection to {} closed: {}", address, cause.getMessage());
         if (channel != null) {

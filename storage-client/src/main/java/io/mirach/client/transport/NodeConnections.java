@@ -84,13 +84,28 @@ public final class NodeConnections implements AutoCloseable {
      * on the connection's event loop (at once on the caller's thread when nothing can be sent), and
      * fails with the peer's own refusal, or with BACK_PRESSURED (not sent), UNREACHABLE (no
      * connection, or it broke) or TIMEOUT. After the latter two it is unknown whether the request
-     * took effect. WRONG_CLUSTER, NOT_INITIALISED and UNSUPPORTED_VERSION may also mean the peer as
-     * a whole: then nothing was sent.
+     * took effect, unless {@link NeverSent} is the cause. WRONG_CLUSTER, NOT_INITIALISED and
+     * UNSUPPORTED_VERSION may also mean the peer as a whole: then nothing was sent.
      *
      * @param address {@code host:port}
      */
     public CompletableFuture<ByteBuf> request(
             String address, Opcode opcode, ByteBuf body, Duration timeout) {
+        return request(address, opcode, body, timeout, Optional::empty);
+    }
+
+    /**
+     * Sends a request that its caller may give up.
+     *
+     * @param abandoned polled on the event loop while the request waits to be sent. If it gives a
+     *     reason, the request fails with it and is not sent.
+     */
+    public CompletableFuture<ByteBuf> request(
+            String address,
+            Opcode opcode,
+            ByteBuf body,
+            Duration timeout,
+            Supplier<Optional<MirachException>> abandoned) {
         NodeConnection connection;
         try {
             connection = connectionOf(route(address, opcode));
@@ -98,7 +113,7 @@ public final class NodeConnections implements AutoCloseable {
             body.release();
             return CompletableFuture.failedFuture(e);
         }
-        return connection.request(opcode, body, timeout);
+        return connection.request(opcode, body, timeout, abandoned);
     }
 
     /**

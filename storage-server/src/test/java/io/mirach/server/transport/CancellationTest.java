@@ -1,16 +1,25 @@
 package io.mirach.server.transport;
 
+import static io.mirach.server.transport.ClientDataPathTest.assertFails;
 import static io.mirach.server.transport.ClientDataPathTest.random;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.mirach.client.Requester;
 import io.mirach.client.VolumeIo;
+import io.mirach.client.routing.ClusterRouting;
+import io.mirach.client.routing.LeaderRouter;
+import io.mirach.client.routing.RoutedRequest;
+import io.mirach.client.routing.RoutingConfig;
+import io.mirach.client.transport.NodeConnections;
+import io.mirach.client.transport.TransportConfig;
 import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
+import io.netty.buffer.ByteBuf;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -56,6 +65,50 @@ class CancellationTest extends ClientOnFakeCluster {
         await().until(() -> dead.stream().allMatch(CompletableFuture::isCompletedExceptionally));
         assertThat(cluster.blocks.effects()).isEqualTo(2);
         assertBlocks(2);
+    }
+
+    @Test
+    void aWriteThatWaitsForItsConnectionIsDropped() {
+        answerWritesWith(ErrorCode.NOT_LEADER);
+        RoutedRequest write =
+                new RoutedRequest() {
+                    private volatile Optional<MirachException> left = Optional.empty();
+
+                    @Override
+                    public Opcode opcode() {
+                        return Opcode.WRITE;
+                    }
+
+                    @Override
+                    public ByteBuf encode() {
+                        left = Optional.of(new MirachException(ErrorCode.NOT_ATTACHED, "left"));
+                        return random(new Random(1), 4096);
+                    }
+
+                    @Override
+                    public Optional<MirachException> abandoned() {
+                        return left;
+                    }
+                };
+        try (NodeConnections fresh =
+                new NodeConnections(
+                        cluster.loops, TransportConfig.DEFAULT, "test", Optional::empty)) {
+            LeaderRouter router =
+                    new ClusterRouting(
+                                    cluster::image,
+                                    fresh,
+                                    cluster.loops.next(),
+                                    RoutingConfig.DEFAULT)
+                            .meta();
+            // On the connection's own loop, so that HELLO cannot be answered first.
+            assertFails(
+                    CompletableFuture.completedFuture(write)
+                            .thenComposeAsync(
+                                    it -> router.call(it, LeaderRouter.FOREVER),
+                                    cluster.loops.next()),
+                    ErrorCode.NOT_ATTACHED);
+        }
+        assertThat(refusals).hasValue(0);
     }
 
     @Test
