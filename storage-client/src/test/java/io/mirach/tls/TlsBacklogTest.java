@@ -41,8 +41,8 @@ class TlsBacklogTest {
     private static final Duration LONG = Duration.ofMinutes(1);
     // More MiB than the sockets' buffers take.
     private static final int FILLERS = 32;
-    private static final MirachException LEFT = new MirachException(ErrorCode.NOT_ATTACHED, "left");
 
+    private final MirachException left = new MirachException(ErrorCode.NOT_ATTACHED, "left");
     private final EventLoops loops = EventLoops.start("backlog", 1);
     private final List<Integer> arrived = new CopyOnWriteArrayList<>();
     private final List<CompletableFuture<ByteBuf>> fillers = new ArrayList<>();
@@ -136,8 +136,8 @@ class TlsBacklogTest {
     void anAbandonedWriteEndsWhileTheNodeStalls() throws Exception {
         ByteBuf body = body(-1);
         CompletableFuture<ByteBuf> write = write(body, Duration.ofSeconds(5));
-        abandoned = Optional.of(LEFT);
-        assertThat(failureOf(write)).isSameAs(LEFT);
+        abandoned = Optional.of(left);
+        assertThat(failureOf(write)).isSameAs(left);
         assertThat(body.refCnt()).isZero();
         assertOnlyTheOthersArriveInOrder();
     }
@@ -145,9 +145,9 @@ class TlsBacklogTest {
     @Test
     void anAbandonedWriteIsNotSentWhenTheNodeReadsAgain() throws Exception {
         CompletableFuture<ByteBuf> write = write(body(-1), LONG);
-        abandoned = Optional.of(LEFT);
+        abandoned = Optional.of(left);
         assertOnlyTheOthersArriveInOrder();
-        assertThat(failureOf(write)).isSameAs(LEFT);
+        assertThat(failureOf(write)).isSameAs(left);
     }
 
     @Test
