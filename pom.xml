@@ -17,12 +17,15 @@
   </licenses>
 
   <modules>
-    <module>ops/architecture</module>
     <module>raft</module>
+    <module>storage-client/library</module>
     <module>storage-client</module>
     <module>storage-server</module>
     <module>bench</module>
+    <module>bench/jmh</module>
     <module>ops</module>
+    <module>ops/chaos</module>
+    <module>ops/architecture</module>
   </modules>
 
   <properties>
@@ -66,19 +69,18 @@
 
     <mirach.errorprone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:UnusedVariable:ERROR -Xep:FutureReturnValueIgnored:OFF -XepExcludedPaths:.*/target/generated-sources/.*</mirach.errorprone>
 
-    <!-- For the modules that compile the CSI driver. They set protoc.input, and give two executions below their phases. -->
-    <protoc.os>linux</protoc.os>
-    <protoc.arch>x86_64</protoc.arch>
-    <protoc.file>${project.build.directory}/protoc-${protobuf.version}-${protoc.os}-${protoc.arch}.exe</protoc.file>
-    <protoc.output>${project.build.directory}/generated-sources/protobuf</protoc.output>
+    <native.os>linux</native.os>
+    <native.arch>x86_64</native.arch>
 
     <!-- To run integration tests alone: -DskipUnitTests -->
     <skipUnitTests>false</skipUnitTests>
-    <mirach.it.tags>!slow</mirach.it.tags>
-    <!-- Only a slow test needs openapi-generator. -->
+    <!-- The quick run; the profile "all" runs the rest too. With a seed, heavy unit tests do fewer rounds. -->
+    <mirach.test.tags>!slow</mirach.test.tags>
+    <mirach.test.seed>-Dmirach.seed=1</mirach.test.seed>
+    <mirach.it.tags>quick</mirach.it.tags>
+    <!-- No test of the quick run needs openapi-generator. -->
     <mirach.generator.skip>true</mirach.generator.skip>
-    <!-- Integration tests wait for elections and leases most of the time. -->
-    <mirach.it.forks>4</mirach.it.forks>
+    <mirach.it.forks>3</mirach.it.forks>
 
     <!-- Flags of test JVMs. They end too soon for what C2 compiles to pay, and have no core for a collector.
          Of a leaked buffer they tell where it was made: a stack trace for each access costs more than the tests. -->
@@ -140,6 +142,11 @@
       </dependency>
       <dependency>
         <groupId>io.mirach</groupId>
+        <artifactId>mirach-client-library</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mirach</groupId>
         <artifactId>mirach-storage-client</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -151,6 +158,21 @@
       <dependency>
         <groupId>io.mirach</groupId>
         <artifactId>mirach-bench</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mirach</groupId>
+        <artifactId>mirach-jmh</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mirach</groupId>
+        <artifactId>mirach-ops</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mirach</groupId>
+        <artifactId>mirach-chaos</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -415,64 +437,11 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-dependency-plugin</artifactId>
           <version>3.8.1</version>
-          <executions>
-            <execution>
-              <id>fetch-protoc</id>
-              <phase>none</phase>
-              <goals>
-                <goal>copy</goal>
-              </goals>
-              <configuration>
-                <artifactItems>
-                  <artifactItem>
-                    <groupId>com.google.protobuf</groupId>
-                    <artifactId>protoc</artifactId>
-                    <version>${protobuf.version}</version>
-                    <classifier>${protoc.os}-${protoc.arch}</classifier>
-                    <type>exe</type>
-                  </artifactItem>
-                </artifactItems>
-                <outputDirectory>${project.build.directory}</outputDirectory>
-              </configuration>
-            </execution>
-          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-antrun-plugin</artifactId>
           <version>3.1.0</version>
-          <executions>
-            <execution>
-              <id>generate-csi-messages</id>
-              <phase>none</phase>
-              <goals>
-                <goal>run</goal>
-              </goals>
-              <configuration>
-                <target>
-                  <property name="fresh" location="${project.build.directory}/protoc-output"/>
-                  <delete dir="${fresh}"/>
-                  <mkdir dir="${fresh}"/>
-                  <chmod file="${protoc.file}" perm="+x"/>
-                  <exec executable="${protoc.file}" dir="${protoc.input}" failonerror="true">
-                    <arg value="--java_out=lite:${fresh}"/>
-                    <arg value="csi.proto"/>
-                  </exec>
-                  <!-- Files that stay the same keep their time, or each build would compile the module. -->
-                  <copy todir="${protoc.output}" overwrite="true">
-                    <fileset dir="${fresh}">
-                      <different targetdir="${protoc.output}"/>
-                    </fileset>
-                  </copy>
-                  <delete>
-                    <fileset dir="${protoc.output}">
-                      <present present="srconly" targetdir="${fresh}"/>
-                    </fileset>
-                  </delete>
-                </target>
-              </configuration>
-            </execution>
-          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -492,50 +461,19 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
           <parameters>true</parameters>
-          <showWarnings>true</showWarnings>
           <compilerArgs>
-            <arg>-XDcompilePolicy=simple</arg>
             <!-- A class at start for each form of a joined string costs a short command more than it saves. -->
             <arg>-XDstringConcat=inline</arg>
-            <arg>--should-stop=ifError=FLOW</arg>
-            <arg>-Xlint:all,-processing,-serial,-classfile,-options,-try</arg>
-            <arg>${mirach.errorprone} -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</arg>
           </compilerArgs>
-          <annotationProcessorPaths>
-            <path>
-              <groupId>com.google.errorprone</groupId>
-              <artifactId>error_prone_core</artifactId>
-              <version>${errorprone.version}</version>
-            </path>
-            <path>
-              <groupId>com.uber.nullaway</groupId>
-              <artifactId>nullaway</artifactId>
-              <version>${nullaway.version}</version>
-            </path>
-          </annotationProcessorPaths>
         </configuration>
-        <executions>
-          <!-- NullAway checks the packages that are @NullMarked, but not their tests. -->
-          <execution>
-            <id>default-testCompile</id>
-            <configuration>
-              <compilerArgs>
-                <arg>-XDcompilePolicy=simple</arg>
-                <arg>-XDstringConcat=inline</arg>
-                <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-Xlint:all,-processing,-serial,-classfile,-options,-try</arg>
-                <arg>${mirach.errorprone} -Xep:NullAway:OFF</arg>
-              </compilerArgs>
-            </configuration>
-          </execution>
-        </executions>
       </plugin>
       <!-- Unit tests: *Test, quick. Integration tests: *IT, in-process clusters, processes, real clients. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <argLine>${mirach.test.jvm.args}</argLine>
+          <argLine>${mirach.test.jvm.args} ${mirach.test.seed}</argLine>
+          <groups>${mirach.test.tags}</groups>
           <skip>${skipUnitTests}</skip>
           <forkCount>3</forkCount>
           <trimStackTrace>false</trimStackTrace>
@@ -567,7 +505,7 @@
           </execution>
         </executions>
       </plugin>
-      <!-- At the top, for all modules: a build says no before it compiles anything. -->
+      <!-- At the top, for all modules. -->
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
@@ -577,7 +515,7 @@
           <java>
             <includes>
               <include>*/src/*/java/**/*.java</include>
-              <include>ops/architecture/src/test/java/**/*.java</include>
+              <include>*/*/src/*/java/**/*.java</include>
             </includes>
             <googleJavaFormat>
               <version>${google.java.format.version}</version>
@@ -587,69 +525,103 @@
             <removeUnusedImports/>
           </java>
         </configuration>
-        <executions>
-          <execution>
-            <phase>validate</phase>
-            <goals>
-              <goal>check</goal>
-            </goals>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>
 
   <profiles>
-    <!-- Only the integration tests that are tagged "slow". -->
+    <!-- All tests, with all seeds and rounds. -->
     <profile>
-      <id>slow</id>
+      <id>all</id>
       <properties>
-        <mirach.it.tags>slow</mirach.it.tags>
-        <!-- These compute more than they wait. -->
-        <mirach.it.forks>3</mirach.it.forks>
+        <mirach.test.tags/>
+        <mirach.test.seed/>
+        <mirach.it.tags/>
         <mirach.generator.skip>false</mirach.generator.skip>
-        <skipUnitTests>true</skipUnitTests>
       </properties>
     </profile>
     <!-- A test that is asked for by name runs, whatever its tag. -->
     <profile>
-      <id>named-test</id>
+      <id>named-unit-test</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <mirach.test.tags/>
+      </properties>
+    </profile>
+    <profile>
+      <id>named-integration-test</id>
       <activation>
         <property>
           <name>it.test</name>
         </property>
       </activation>
       <properties>
-        <mirach.it.tags>slow | !slow</mirach.it.tags>
+        <mirach.it.tags/>
         <mirach.generator.skip>false</mirach.generator.skip>
       </properties>
     </profile>
-    <!-- For the inner loop and ops/bin/mirach: one seed for each model test, no Error Prone, and JVMs that start quickly. -->
+    <!-- Checks the format, then compiles with Error Prone and NullAway. -->
     <profile>
-      <id>quick</id>
-      <properties>
-        <mirach.test.jvm.args>${mirach.it.jvm.args} -Dmirach.seed=1</mirach.test.jvm.args>
-      </properties>
+      <id>checked</id>
       <build>
-        <!-- A build without this profile must not take these classes for checked. -->
-        <directory>${project.basedir}/target/quick</directory>
+        <!-- Maven would not compile again what a build without this profile has left. -->
+        <directory>${project.basedir}/target/checked</directory>
         <plugins>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
-              <compilerArgs combine.self="override">
+              <showWarnings>true</showWarnings>
+              <compilerArgs>
+                <arg>-XDcompilePolicy=simple</arg>
                 <arg>-XDstringConcat=inline</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <arg>-Xlint:all,-processing,-serial,-classfile,-options,-try</arg>
+                <arg>${mirach.errorprone} -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</arg>
               </compilerArgs>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>com.google.errorprone</groupId>
+                  <artifactId>error_prone_core</artifactId>
+                  <version>${errorprone.version}</version>
+                </path>
+                <path>
+                  <groupId>com.uber.nullaway</groupId>
+                  <artifactId>nullaway</artifactId>
+                  <version>${nullaway.version}</version>
+                </path>
+              </annotationProcessorPaths>
             </configuration>
             <executions>
+              <!-- NullAway checks the packages that are @NullMarked, but not their tests. -->
               <execution>
                 <id>default-testCompile</id>
                 <configuration>
-                  <compilerArgs combine.self="override">
+                  <compilerArgs>
+                    <arg>-XDcompilePolicy=simple</arg>
                     <arg>-XDstringConcat=inline</arg>
+                    <arg>--should-stop=ifError=FLOW</arg>
+                    <arg>-Xlint:all,-processing,-serial,-classfile,-options,-try</arg>
+                    <arg>${mirach.errorprone} -Xep:NullAway:OFF</arg>
                   </compilerArgs>
                 </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <inherited>false</inherited>
+            <executions>
+              <execution>
+                <phase>validate</phase>
+                <goals>
+                  <goal>check</goal>
+                </goals>
               </execution>
             </executions>
           </plugin>
@@ -664,7 +636,7 @@
         </os>
       </activation>
       <properties>
-        <protoc.arch>aarch_64</protoc.arch>
+        <native.arch>aarch_64</native.arch>
       </properties>
     </profile>
     <profile>
@@ -675,7 +647,7 @@
         </os>
       </activation>
       <properties>
-        <protoc.os>osx</protoc.os>
+        <native.os>osx</native.os>
       </properties>
     </profile>
   </profiles>

@@ -9,13 +9,13 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>mirach-ops</artifactId>
-  <name>Mirach: dev cluster, distribution, chaos</name>
+  <name>Mirach: dev cluster, CSI driver, distribution</name>
 
   <properties>
-    <mirach.home>${project.build.directory}/mirach</mirach.home>
-    <!-- These tests start processes, and two keep two cores busy. -->
-    <mirach.it.forks>2</mirach.it.forks>
+    <mirach.home>${project.basedir}/target/mirach</mirach.home>
     <protoc.input>${project.basedir}/src/main/proto</protoc.input>
+    <protoc.file>${project.build.directory}/protoc-${protobuf.version}-${native.os}-${native.arch}.exe</protoc.file>
+    <protoc.output>${project.build.directory}/generated-sources/protobuf</protoc.output>
   </properties>
 
   <dependencies>
@@ -54,32 +54,6 @@
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-javalite</artifactId>
     </dependency>
-    <!-- Drives Chromium, by the machine's own Node.js: the bundle has one for every platform. -->
-    <dependency>
-      <groupId>com.microsoft.playwright</groupId>
-      <artifactId>playwright</artifactId>
-      <version>1.64.0</version>
-      <scope>test</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>com.microsoft.playwright</groupId>
-          <artifactId>driver-bundle</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <!-- For the axe.min.js in it. -->
-    <dependency>
-      <groupId>com.deque.html.axe-core</groupId>
-      <artifactId>playwright</artifactId>
-      <version>4.10.1</version>
-      <scope>test</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
   </dependencies>
 
   <build>
@@ -107,6 +81,21 @@
           <execution>
             <id>fetch-protoc</id>
             <phase>initialize</phase>
+            <goals>
+              <goal>copy</goal>
+            </goals>
+            <configuration>
+              <artifactItems>
+                <artifactItem>
+                  <groupId>com.google.protobuf</groupId>
+                  <artifactId>protoc</artifactId>
+                  <version>${protobuf.version}</version>
+                  <classifier>${native.os}-${native.arch}</classifier>
+                  <type>exe</type>
+                </artifactItem>
+              </artifactItems>
+              <outputDirectory>${project.build.directory}</outputDirectory>
+            </configuration>
           </execution>
           <execution>
             <id>assemble-lib</id>
@@ -198,6 +187,32 @@
           <execution>
             <id>generate-csi-messages</id>
             <phase>generate-sources</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <property name="fresh" location="${project.build.directory}/protoc-output"/>
+                <delete dir="${fresh}"/>
+                <mkdir dir="${fresh}"/>
+                <chmod file="${protoc.file}" perm="+x"/>
+                <exec executable="${protoc.file}" dir="${protoc.input}" failonerror="true">
+                  <arg value="--java_out=lite:${fresh}"/>
+                  <arg value="csi.proto"/>
+                </exec>
+                <!-- Files that stay the same keep their time, or each build would compile the module. -->
+                <copy todir="${protoc.output}" overwrite="true">
+                  <fileset dir="${fresh}">
+                    <different targetdir="${protoc.output}"/>
+                  </fileset>
+                </copy>
+                <delete>
+                  <fileset dir="${protoc.output}">
+                    <present present="srconly" targetdir="${fresh}"/>
+                  </fileset>
+                </delete>
+              </target>
+            </configuration>
           </execution>
           <execution>
             <id>check-jars</id>
@@ -299,23 +314,6 @@
               </target>
             </configuration>
           </execution>
-          <!-- The tests start hundreds of processes; the mark spares bin/mirach a build of its own. -->
-          <execution>
-            <id>prepare-quick-starts</id>
-            <phase>pre-integration-test</phase>
-            <goals>
-              <goal>run</goal>
-            </goals>
-            <configuration>
-              <target unless="skipTests">
-                <exec executable="${mirach.home}/bin/mirach" failonerror="false">
-                  <env key="JAVA_HOME" file="${java.home}"/>
-                  <arg value="prepare"/>
-                </exec>
-                <touch file="${mirach.home}/.built" datetime="${maven.build.timestamp}" pattern="yyyy-MM-dd'T'HH:mm:ssX"/>
-              </target>
-            </configuration>
-          </execution>
         </executions>
       </plugin>
       <plugin>
@@ -323,17 +321,6 @@
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
           <outputDirectory>${mirach.home}/lib</outputDirectory>
-        </configuration>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-failsafe-plugin</artifactId>
-        <configuration>
-          <!-- ChaosIT is the longest. -->
-          <runOrder>alphabetical</runOrder>
-          <systemPropertyVariables>
-            <mirach.home>${mirach.home}</mirach.home>
-          </systemPropertyVariables>
         </configuration>
       </plugin>
     </plugins>

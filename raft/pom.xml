@@ -11,6 +11,11 @@
   <artifactId>mirach-raft</artifactId>
   <name>Mirach: replicated log</name>
 
+  <properties>
+    <!-- These tests wait for elections and leases most of the time. -->
+    <mirach.it.forks>4</mirach.it.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.apache.ratis</groupId>

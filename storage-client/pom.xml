@@ -9,12 +9,12 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>mirach-storage-client</artifactId>
-  <name>Mirach: model, protocol, client, NBD gateway, CLI</name>
+  <name>Mirach: gateway, CLI, backups</name>
 
   <dependencies>
     <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-handler</artifactId>
+      <groupId>io.mirach</groupId>
+      <artifactId>mirach-client-library</artifactId>
     </dependency>
     <!-- BoringSSL, without the libraries for other systems. -->
     <dependency>
@@ -47,10 +47,6 @@
     </dependency>
     <dependency>
       <groupId>io.netty</groupId>
-      <artifactId>netty-transport-classes-epoll</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.netty</groupId>
       <artifactId>netty-transport-native-epoll</artifactId>
       <classifier>linux-x86_64</classifier>
       <scope>runtime</scope>
@@ -62,16 +58,8 @@
       <scope>runtime</scope>
     </dependency>
     <dependency>
-      <groupId>com.fasterxml.jackson.core</groupId>
-      <artifactId>jackson-databind</artifactId>
-    </dependency>
-    <dependency>
       <groupId>com.fasterxml.jackson.dataformat</groupId>
       <artifactId>jackson-dataformat-yaml</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.datatype</groupId>
-      <artifactId>jackson-datatype-jdk8</artifactId>
     </dependency>
     <dependency>
       <groupId>io.dropwizard.metrics</groupId>
@@ -106,10 +94,6 @@
       <version>${zstd.version}</version>
       <classifier>linux_aarch64</classifier>
       <scope>runtime</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.pcollections</groupId>
-      <artifactId>pcollections</artifactId>
     </dependency>
     <dependency>
       <groupId>info.picocli</groupId>

@@ -89,9 +89,9 @@
                   <arg value="-XX:TieredStopAtLevel=1"/>
                   <arg file="${project.basedir}/src/main/build/ApiComments.java"/>
                   <arg file="${project.build.outputDirectory}/io/mirach/server/admin/openapi/comments.txt"/>
-                  <arg file="${project.basedir}/../storage-client/src/main/java/io/mirach/admin"/>
+                  <arg file="${project.basedir}/../storage-client/library/src/main/java/io/mirach/admin"/>
                   <arg file="${project.basedir}/../storage-client/src/main/java/io/mirach/load"/>
-                  <arg file="${project.basedir}/../storage-client/src/main/java/io/mirach/model"/>
+                  <arg file="${project.basedir}/../storage-client/library/src/main/java/io/mirach/model"/>
                   <arg file="${project.basedir}/src/main/java/io/mirach/server/admin"/>
                 </exec>
               </target>

@@ -1,30 +1,20 @@
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 import java.util.zip.ZipOutputStream;
 
 /**
- * Copies a distribution's jars without what a package has no use for: JMH and its benchmarks, the
- * fault tests, and native libraries for other machines. {@code ops/package} runs it.
+ * Copies a distribution's jars without native libraries for other machines. {@code ops/package}
+ * runs it.
  */
 final class TrimJars {
-    /** JMH, and what only JMH needs. */
-    private static final List<String> LEFT_OUT = List.of("jmh-", "jopt-simple-", "commons-math3-");
-
-    private static final String SERVICES = "META-INF/services/";
-    private static final String FAULT_TESTS = "io/mirach/ops/chaos/";
-    private static final String BENCHMARKS = "io/mirach/bench/";
-    private static final String BENCH_COMMAND = BENCHMARKS + "command/";
-
     /**
      * @param args the folder of jars, the folder for the trimmed ones, and Netty's name of this
      *     machine's architecture
@@ -44,7 +34,7 @@ final class TrimJars {
             foreign |=
                     name.startsWith("zstd-jni-")
                             && !name.endsWith(System.getProperty("os.arch") + ".jar");
-            if (!foreign && LEFT_OUT.stream().noneMatch(name::startsWith)) {
+            if (!foreign) {
                 trim(jar, target.resolve(name), architecture);
             }
         }
@@ -55,7 +45,7 @@ final class TrimJars {
             List<? extends ZipEntry> all = Collections.list(jar.entries());
             List<? extends ZipEntry> kept =
                     all.stream().filter(e -> isKept(e.getName(), architecture)).toList();
-            // Ours name fault tests as services, and have file modes by the builder's umask.
+            // Ours have file modes by the builder's umask.
             boolean own = source.getFileName().toString().startsWith("mirach-");
             if (kept.size() == all.size() && !own) {
                 Files.copy(source, target);
@@ -68,11 +58,7 @@ final class TrimJars {
                     copy.setTimeLocal(entry.getTimeLocal());
                     out.putNextEntry(copy);
                     try (InputStream in = jar.getInputStream(entry)) {
-                        byte[] bytes = in.readAllBytes();
-                        out.write(
-                                entry.getName().startsWith(SERVICES)
-                                        ? withoutFaultTests(bytes)
-                                        : bytes);
+                        in.transferTo(out);
                     }
                     out.closeEntry();
                 }
@@ -84,23 +70,7 @@ final class TrimJars {
         if (entry.matches(".*\\.(dll|jnilib|a)")) {
             return false;
         }
-        if (entry.endsWith(".so")) {
-            // RocksDB's, zstd's and JNA's lie in lib/native, from where they are loaded.
-            return entry.endsWith("_" + architecture + ".so");
-        }
-        if (entry.startsWith(BENCHMARKS)) {
-            return BENCH_COMMAND.startsWith(entry) || entry.startsWith(BENCH_COMMAND);
-        }
-        return !entry.startsWith(FAULT_TESTS)
-                && !entry.equals("META-INF/BenchmarkList")
-                && !entry.equals("META-INF/CompilerHints");
-    }
-
-    private static byte[] withoutFaultTests(byte[] services) {
-        return new String(services, StandardCharsets.UTF_8)
-                .lines()
-                .filter(line -> !line.startsWith(FAULT_TESTS.replace('/', '.')))
-                .collect(Collectors.joining("\n", "", "\n"))
-                .getBytes(StandardCharsets.UTF_8);
+        // RocksDB's, zstd's and JNA's lie in lib/native, from where they are loaded.
+        return !entry.endsWith(".so") || entry.endsWith("_" + architecture + ".so");
     }
 }

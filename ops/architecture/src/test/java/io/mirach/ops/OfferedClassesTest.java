@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.spi.ToolProvider;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -32,6 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Programs that were compiled against the Java client of a release link to this one. Offered are
  * the public classes of two packages, and all types that their public members name.
  */
+@Tag("slow")
 class OfferedClassesTest {
     private static final Set<String> PACKAGES = Set.of("io.mirach.client", "io.mirach.admin");
     private static final String SOURCES = "storage-client/src/main/java";
@@ -140,6 +142,9 @@ class OfferedClassesTest {
     }
 
     private JApiCmpArchive pack(Path classes, String name) {
+        if (Files.isRegularFile(classes)) {
+            return new JApiCmpArchive(classes.toFile(), name);
+        }
         Path jar = folder.resolve(name + ".jar");
         tool("jar", "c0f", jar.toString(), "-C", classes.toString(), ".");
         return new JApiCmpArchive(jar.toFile(), name);

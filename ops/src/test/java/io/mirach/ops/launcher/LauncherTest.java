@@ -24,7 +24,14 @@ import org.junit.jupiter.api.io.TempDir;
 @EnabledOnOs(OS.LINUX)
 class LauncherTest {
     private static final List<String> MODULES =
-            List.of("raft", "storage-client", "storage-server", "bench", "ops");
+            List.of(
+                    "raft",
+                    "storage-client/library",
+                    "storage-client",
+                    "storage-server",
+                    "bench",
+                    "ops",
+                    "ops/chaos");
     private static final List<String> TOOLS =
             List.of(
                     "sh",
@@ -75,7 +82,7 @@ class LauncherTest {
                 "echo \"mvn $*\" >> \""
                         + temp
                         + "/mvn-calls\"\nmkdir -p ops/target/mirach/lib\n"
-                        + "for m in raft storage-client storage-server bench ops; do\n"
+                        + "for m in raft client-library storage-client storage-server bench ops chaos; do\n"
                         + "  touch ops/target/mirach/lib/mirach-$m-1.jar\ndone\n");
         environment.put("PATH", path.toString());
         environment.put("JAVA_HOME", jdk("17.0.2", true).toString());
@@ -164,6 +171,19 @@ class LauncherTest {
         makeNewer(checkout.resolve("pom.xml"));
         run("status");
         assertThat(builds()).isEqualTo(before + 1);
+    }
+
+    @Test
+    void buildsAgainForTheSourcesOfEachModule() throws Exception {
+        run("status");
+        for (String module : MODULES) {
+            int before = builds();
+            Path sources = checkout.resolve(module + "/src/main/java");
+            makeNewer(sources);
+            run("status");
+            assertThat(builds()).as(module).isEqualTo(before + 1);
+            Files.setLastModifiedTime(sources, FileTime.from(Instant.EPOCH));
+        }
     }
 
     @Test

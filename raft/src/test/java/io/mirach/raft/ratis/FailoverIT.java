@@ -37,6 +37,7 @@ import org.apache.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
 import org.apache.ratis.server.raftlog.segmented.LogSegment;
 import org.apache.ratis.server.raftlog.segmented.LogSegmentPath;
 import org.apache.ratis.util.SizeInBytes;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -92,6 +93,7 @@ class FailoverIT {
     }
 
     @Test
+    @Tag("quick")
     void anotherServesWhatWasAcknowledgedWhenTheLeaderStops() {
         try (TestCluster cluster = three()) {
             UUID group = cluster.createGroup();
@@ -116,6 +118,7 @@ class FailoverIT {
     }
 
     @Test
+    @Tag("quick")
     void restartOfAllKeepsWhatWasAcknowledged() {
         try (TestCluster cluster = three()) {
             UUID group = cluster.createGroup();

@@ -11,9 +11,13 @@ import io.mirach.model.Attachment;
 import io.mirach.model.Volume;
 import io.mirach.model.trust.Role;
 import io.mirach.protocol.cluster.MapScope;
+import java.io.File;
+import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -53,7 +57,7 @@ class JavaClientIT {
                         System.getProperty("java.home") + "/bin/java",
                         "-XX:TieredStopAtLevel=1",
                         "-cp",
-                        System.getProperty("java.class.path"),
+                        libraryAlone(),
                         source.toString(),
                         String.join(",", cluster.nodes.httpAddresses()),
                         "scratch");
@@ -73,6 +77,17 @@ class JavaClientIT {
                         ClosedCluster.read(
                                 done(client.attach("scratch", Attachment.Mode.READ_WRITE)), 1))
                 .isEqualTo('h');
+    }
+
+    /** The class path that Maven gives a program which depends only on the library. */
+    private static String libraryAlone() throws Exception {
+        String needed =
+                Files.readString(Path.of("../storage-client/library/target/library.classpath"));
+        List<File> jars = Stream.of(needed.split(File.pathSeparator)).map(File::new).toList();
+        assertThat(jars).hasSizeLessThan(16);
+        assertThat(jars.stream().mapToLong(File::length).sum()).isLessThan(6 << 20);
+        URL library = MirachClient.class.getProtectionDomain().getCodeSource().getLocation();
+        return Path.of(library.toURI()) + File.pathSeparator + needed;
     }
 
     @Test

@@ -32,6 +32,9 @@ class PackagesIT {
     private static final Path HOME = Path.of(System.getProperty("mirach.home"));
     private static final String NATIVE_LIBRARY = ".*\\.(so|dll|jnilib)";
 
+    /** The packages stay here, for CI to compare them with those of a second build. */
+    private static final Path MADE = Path.of("target/packages");
+
     @TempDir static Path temp;
 
     /** The unpacked packages by name; each has its control files in DEBIAN. */
@@ -45,8 +48,8 @@ class PackagesIT {
         String key = temp.resolve("release.key").toString();
         run("openssl", "genpkey", "-algorithm", "ed25519", "-out", key);
         run("openssl", "pkey", "-in", key, "-pubout", "-out", publicKey());
-        run("./package", "--from", HOME.toString(), "--to", temp.toString(), "--sign", key);
-        for (Path file : filesBelow(temp)) {
+        run("../package", "--from", HOME.toString(), "--to", MADE.toString(), "--sign", key);
+        for (Path file : filesBelow(MADE)) {
             if (file.toString().endsWith(".deb")) {
                 String name = run("dpkg-deb", "--field", file.toString(), "Package").strip();
                 Path folder = temp.resolve(name);
@@ -77,6 +80,24 @@ class PackagesIT {
                 .noneMatch(c -> c.startsWith("io/mirach/ops/chaos/"))
                 .noneMatch(c -> c.startsWith("org/openjdk/jmh/"))
                 .noneMatch(c -> c.matches("io/mirach/bench/[^/]+\\.class"));
+    }
+
+    @Test
+    void theyHoldEveryClassOfOursThatTheirClassesUse() throws Exception {
+        List<String> jdeps =
+                new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/jdeps"));
+        jdeps.addAll(List.of("-verbose:class", "--regex", "io\\.mirach\\..*"));
+        for (Path jar : filesBelow(opt())) {
+            String name = jar.getFileName().toString();
+            if (name.matches("mirach-.*\\.jar")) {
+                assertThat(entries(jar)).isEqualTo(entries(HOME.resolve("lib/" + name)));
+                jdeps.add(jar.toString());
+            }
+        }
+        assertThat(run(jdeps.toArray(String[]::new)).lines())
+                .anyMatch(use -> use.contains("-> io.mirach.bench.nvme.NvmeHost "))
+                .filteredOn(use -> use.endsWith("not found"))
+                .isEmpty();
     }
 
     @Test
@@ -184,8 +205,9 @@ class PackagesIT {
         run(
                 "sh",
                 "-c",
-                "cd \"$0\" && sha256sum --check SHA256SUMS && tar -xzf mirach-*.tar.gz -C unpacked --strip-components=1",
-                temp.toString());
+                "cd \"$0\" && sha256sum --check SHA256SUMS && tar -xzf mirach-*.tar.gz -C \"$1\" --strip-components=1",
+                MADE.toString(),
+                unpacked.toString());
         for (Path home : List.of(opt(), unpacked)) {
             assertThat(
                             run(

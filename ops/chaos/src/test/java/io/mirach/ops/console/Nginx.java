@@ -33,7 +33,7 @@ final class Nginx implements AutoCloseable {
                                 + " -addext subjectAltName=IP:127.0.0.1 -keyout proxy.key -out proxy.pem")
                 .run(ConsoleCluster.LIMIT);
         String manual =
-                Files.readString(Path.of("../docs/console.md"))
+                Files.readString(Path.of("../../docs/console.md"))
                         .replaceFirst("(?s).*```nginx(.*?)```.*", "$1")
                         .replace("listen 443", "listen 127.0.0.1:" + port)
                         .replace("node1.example.com:7480", cluster.address(node))

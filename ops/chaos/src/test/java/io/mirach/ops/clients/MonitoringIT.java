@@ -48,7 +48,7 @@ class MonitoringIT {
     @Test
     void eachAlertOfTheManualFiresForItsProblemAndNotBefore() throws IOException {
         RealClient.require("promtool");
-        Path cases = DevCluster.projectDir().resolve("ops/src/test/resources/alerts-test.yml");
+        Path cases = Path.of("src/test/resources/alerts-test.yml").toAbsolutePath();
 
         Command.of("promtool", "check", "rules", RULES.toString()).run(SOON);
         Command.of("promtool", "test", "rules", cases.toString()).run(SOON);

@@ -22,7 +22,7 @@ class LogSegmentTest {
 
     @BeforeEach
     void makeNode() throws IOException {
-        Path launcher = Path.of("bin", "mirach").toAbsolutePath();
+        Path launcher = Path.of("../bin/mirach").toAbsolutePath();
         node =
                 new ClusterNode(
                         1,

@@ -99,7 +99,7 @@ final class DevCluster implements AutoCloseable {
 
     static Path projectDir() {
         // Maven runs tests in the module's folder.
-        return Path.of("").toAbsolutePath().getParent();
+        return Path.of("../..").toAbsolutePath().normalize();
     }
 
     /** Starts in the background with further options; returns what it printed. */

@@ -1,6 +1,6 @@
 # For "promtool test rules": each alert is silent just before its problem, and then fires.
 rule_files:
-  - ../../../conf/prometheus/alerts.yml
+  - ../../../../conf/prometheus/alerts.yml
 evaluation_interval: 1m
 tests:
   - interval: 1m

@@ -14,14 +14,17 @@ import org.junit.jupiter.api.Test;
 
 /** Pages of the manual that help texts, messages and example files name. */
 class ManualTest {
-    private static final Path CHECKOUT = Path.of("").toAbsolutePath().getParent();
+    private static final Path CHECKOUT = Path.of("../..").toAbsolutePath().normalize();
     private static final List<String> SOURCES =
             List.of(
                     "raft/src/main",
                     "storage-client/src/main",
+                    "storage-client/library/src/main",
                     "storage-server/src/main",
                     "bench/src/main",
+                    "bench/jmh/src/main",
                     "ops/src/main",
+                    "ops/chaos/src/main",
                     "ops/bin",
                     "ops/conf",
                     "ops/systemd");

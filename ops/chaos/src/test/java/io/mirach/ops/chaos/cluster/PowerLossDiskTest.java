@@ -40,7 +40,7 @@ class PowerLossDiskTest {
      * @param folder where its program is built
      */
     static PowerLossDisk mount(Path folder, Path mountPoint) {
-        Path launcher = Path.of("bin", "mirach").toAbsolutePath();
+        Path launcher = Path.of("../bin/mirach").toAbsolutePath();
         Equipment equipment = Equipment.build(launcher, folder, Set.of(Gear.POWER_LOSS));
         assumeThat(equipment.lacks(Set.of(Gear.POWER_LOSS))).isEmpty();
         PowerLossDisk disk = equipment.powerLossDisk(mountPoint).orElseThrow();
