@@ -48,11 +48,11 @@ public record AdminCall(String method, String path, Optional<Object> body, boole
      * nothing if it is given up and comes late.
      */
     AdminCall asOf(VolumeView seen) {
-        if (seen.revision().isEmpty()) {
-            return this;
-        }
-        String query =
-                "revision=" + URLEncoder.encode(seen.revision().get(), StandardCharsets.UTF_8);
+        return seen.revision().map(revision -> with("revision", revision)).orElse(this);
+    }
+
+    AdminCall with(String parameter, String value) {
+        String query = parameter + "=" + URLEncoder.encode(value, StandardCharsets.UTF_8);
         return new AdminCall(
                 method, path + (path.contains("?") ? "&" : "?") + query, body, isRepeatable);
     }

@@ -100,7 +100,7 @@ public final class AdminClient {
     }
 
     public ClusterView initCluster(InitRequest request) {
-        return calls.one(AdminCall.post(Routes.CLUSTER_INIT, request), ClusterView.class);
+        return calls.one(ClusterCalls.initCluster(request), ClusterView.class);
     }
 
     public ClusterView cluster() {
@@ -109,9 +109,7 @@ public final class AdminClient {
 
     /** Begins to raise the cluster's level; {@link StatusView#upgrade} says how far that is. */
     public UpgradeView upgrade() {
-        return calls.one(
-                new AdminCall("POST", Routes.CLUSTER_UPGRADE, Optional.empty(), true),
-                UpgradeView.class);
+        return calls.one(ClusterCalls.upgrade(), UpgradeView.class);
     }
 
     public StatusView status() {
@@ -146,16 +144,15 @@ public final class AdminClient {
     }
 
     public NodeSummary addNode(AddNodeRequest request) {
-        return calls.one(AdminCall.post(Routes.NODES, request), NodeSummary.class);
+        return calls.one(ClusterCalls.addNode(request), NodeSummary.class);
     }
 
     public NodeSummary setDuty(String node, NodeDutyRequest request) {
-        return calls.one(
-                AdminCall.post(Routes.ofNode(Routes.NODE_DUTY, node), request), NodeSummary.class);
+        return calls.one(ClusterCalls.setDuty(node, request), NodeSummary.class);
     }
 
     public void removeNode(String node) {
-        calls.call(AdminCall.delete(Routes.ofNode(Routes.NODE_OF_CLUSTER, node)));
+        calls.call(ClusterCalls.removeNode(node));
     }
 
     public LossView loss(String node) {
@@ -193,12 +190,12 @@ public final class AdminClient {
 
     /** Recovers a placement group with possible loss; {@link PgView#recovery} says what came. */
     public RecoveryView recover(int pg, RecoverRequest request) {
-        return calls.one(AdminCall.post(Routes.recovery(pg), request), RecoveryView.class);
+        return calls.one(ClusterCalls.recover(pg, request), RecoveryView.class);
     }
 
     /** Has what is left of a placement group as it was before its recovery deleted. */
     public void discardReplaced(int pg) {
-        calls.call(AdminCall.delete(Routes.recovery(pg)));
+        calls.call(ClusterCalls.discardReplaced(pg));
     }
 
     /** What recovering the meta group would mean; fails as that would. At an admin socket. */
@@ -208,18 +205,17 @@ public final class AdminClient {
 
     /** Recovers the meta group with possible loss. At an admin socket; its node starts again. */
     public ClusterRecoveryView recoverCluster(ClusterRecoverRequest request) {
-        return calls.one(
-                AdminCall.post(Routes.CLUSTER_RECOVERY, request), ClusterRecoveryView.class);
+        return calls.one(ClusterCalls.recoverCluster(request), ClusterRecoveryView.class);
     }
 
     /** Ends the report of that recovery, and deletes the replicas that the map does not name. */
     public void endClusterRecovery() {
-        calls.call(AdminCall.delete(Routes.CLUSTER_RECOVERY));
+        calls.call(ClusterCalls.endClusterRecovery());
     }
 
     /** Orders scrubs; {@link PgView#scrub} says what came of them. */
     public void scrub(ScrubRequest request) {
-        calls.call(AdminCall.post(Routes.PGS_SCRUB, request));
+        calls.call(ClusterCalls.scrub(request));
     }
 
     public List<VolumeView> volumes() {
@@ -236,19 +232,16 @@ public final class AdminClient {
     }
 
     public VolumeView createVolume(CreateVolumeRequest request) {
-        return calls.one(AdminCall.post(Routes.VOLUMES, request), VolumeView.class);
+        return calls.one(VolumeAdminCalls.create(request), VolumeView.class);
     }
 
     public VolumeView changeVolume(String name, VolumeSettings settings) {
-        return calls.one(
-                AdminCall.post(Routes.path(Routes.VOLUME_SETTINGS, name), settings),
-                VolumeView.class);
+        return calls.one(VolumeAdminCalls.change(name, settings), VolumeView.class);
     }
 
     /** Returns once it has its new size, or after a while. */
     public VolumeView resizeVolume(String name, ResizeRequest request) {
-        return calls.one(
-                AdminCall.post(Routes.path(Routes.VOLUME_SIZE, name), request), VolumeView.class);
+        return calls.one(VolumeAdminCalls.resize(name, request), VolumeView.class);
     }
 
     /** Deletes it for good. */
@@ -262,7 +255,7 @@ public final class AdminClient {
      * @param withSnapshots also if it has some, which go with it
      */
     public void deleteVolume(String name, boolean withSnapshots) {
-        calls.call(AdminCall.delete(Routes.deletion(name, true, withSnapshots)));
+        calls.call(VolumeAdminCalls.delete(name, true, withSnapshots, false));
     }
 
     /**
@@ -271,14 +264,12 @@ public final class AdminClient {
      * @param withSnapshots also if it has some, which go with it
      */
     public void trashVolume(String name, boolean withSnapshots) {
-        calls.call(AdminCall.delete(Routes.deletion(name, false, withSnapshots)));
+        calls.call(VolumeAdminCalls.delete(name, false, withSnapshots, false));
     }
 
     /** Has snapshots taken by themselves, or no longer. */
     public VolumeView schedule(String volume, ScheduleRequest request) {
-        return calls.one(
-                AdminCall.post(Routes.path(Routes.VOLUME_SCHEDULE, volume), request),
-                VolumeView.class);
+        return calls.one(VolumeAdminCalls.schedule(volume, request), VolumeView.class);
     }
 
     public List<ProjectView> projects() {
@@ -287,12 +278,11 @@ public final class AdminClient {
 
     /** Makes it, if there is none of that name. */
     public ProjectView setProject(String name, Project.QuotaChange change) {
-        return calls.one(
-                AdminCall.post(Routes.path(Routes.PROJECT, name), change), ProjectView.class);
+        return calls.one(VolumeAdminCalls.setProject(name, change), ProjectView.class);
     }
 
     public void removeProject(String name) {
-        calls.call(AdminCall.delete(Routes.path(Routes.PROJECT, name)));
+        calls.call(VolumeAdminCalls.removeProject(name));
     }
 
     public List<TrashedView> trash() {
@@ -300,8 +290,7 @@ public final class AdminClient {
     }
 
     public VolumeView restoreVolume(String name, RestoreRequest request) {
-        return calls.one(
-                AdminCall.post(Routes.path(Routes.TRASH_RESTORE, name), request), VolumeView.class);
+        return calls.one(VolumeAdminCalls.restore(name, request), VolumeView.class);
     }
 
     /**
@@ -310,12 +299,12 @@ public final class AdminClient {
      * @param id may be left out if only one had that name
      */
     public void purgeVolume(String name, Optional<Long> id) {
-        calls.call(AdminCall.delete(Routes.purge(name, id)));
+        calls.call(VolumeAdminCalls.purge(name, id));
     }
 
     /** Deletes all that is in the trash for good. */
     public void emptyTrash() {
-        calls.call(AdminCall.delete(Routes.TRASH));
+        calls.call(VolumeAdminCalls.emptyTrash());
     }
 
     /** Of all volumes. */
@@ -382,28 +371,26 @@ public final class AdminClient {
 
     /** Returns once it can be read, or after a while. */
     public SnapshotView createSnapshot(String volume, CreateSnapshotRequest request) {
-        return calls.one(
-                AdminCall.post(Routes.path(Routes.VOLUME_SNAPSHOTS, volume), request),
-                SnapshotView.class);
+        return calls.one(VolumeAdminCalls.createSnapshot(volume, request), SnapshotView.class);
     }
 
     /** Of several volumes at one instant, all or none. Returns as {@link #createSnapshot} does. */
     public List<SnapshotView> createSnapshots(CreateSnapshotSetRequest request) {
-        return calls.list(AdminCall.post(Routes.SNAPSHOTS, request), SnapshotView.class);
+        return calls.list(VolumeAdminCalls.createSnapshots(request), SnapshotView.class);
     }
 
     public void deleteSnapshot(SnapshotName name) {
-        calls.call(AdminCall.delete(Routes.of(name)));
+        calls.call(VolumeAdminCalls.deleteSnapshot(name, false));
     }
 
     /** Also if it has clones: its blocks stay while they need them. */
     public void deleteSnapshotDeferred(SnapshotName name) {
-        calls.call(AdminCall.delete(Routes.deferred(Routes.of(name))));
+        calls.call(VolumeAdminCalls.deleteSnapshot(name, true));
     }
 
     /** Also if it has clones: it stays in the trash while they need it. */
     public void deleteVolumeDeferred(String name, boolean now, boolean withSnapshots) {
-        calls.call(AdminCall.delete(Routes.deferred(Routes.deletion(name, now, withSnapshots))));
+        calls.call(VolumeAdminCalls.delete(name, now, withSnapshots, true));
     }
 
     public EncryptionView encryption(String volume) {
@@ -412,43 +399,34 @@ public final class AdminClient {
     }
 
     public VolumeView renameVolume(String name, RenameRequest request) {
-        return calls.one(
-                AdminCall.post(Routes.path(Routes.VOLUME_RENAME, name), request), VolumeView.class);
+        return calls.one(VolumeAdminCalls.rename(name, request), VolumeView.class);
     }
 
     public SnapshotView protectSnapshot(SnapshotName name, ProtectSnapshotRequest request) {
-        return calls.one(
-                AdminCall.post(Routes.of(Routes.SNAPSHOT_PROTECTION, name), request),
-                SnapshotView.class);
+        return calls.one(VolumeAdminCalls.protectSnapshot(name, request), SnapshotView.class);
     }
 
     /** Makes the volume what it was at the snapshot. */
     public VolumeView rollBack(SnapshotName name, RollbackRequest request) {
         return calls.one(
-                AdminCall.post(Routes.of(Routes.SNAPSHOT_ROLLBACK, name), request)
-                        .asOf(volume(name.volume())),
+                VolumeAdminCalls.rollBack(name, request).asOf(volume(name.volume())),
                 VolumeView.class);
     }
 
     /** Returns the clone, once it can be used, or after a while. */
     public VolumeView cloneVolume(String parent, CloneRequest request) {
-        return calls.one(
-                AdminCall.post(Routes.path(Routes.VOLUME_CLONES, parent), request),
-                VolumeView.class);
+        return calls.one(VolumeAdminCalls.cloneVolume(parent, request), VolumeView.class);
     }
 
     /**
      * Orders a clone to copy what it reads from its parent; {@link VolumeView#parent} says when.
      */
     public VolumeView flattenVolume(String name) {
-        return calls.one(
-                AdminCall.post(Routes.path(Routes.VOLUME_FLATTEN, name)), VolumeView.class);
+        return calls.one(VolumeAdminCalls.flatten(name), VolumeView.class);
     }
 
     public ExportView export(String volume, ExportRequest request) {
-        return calls.one(
-                AdminCall.post(Routes.path(Routes.VOLUME_EXPORT, volume), request),
-                ExportView.class);
+        return calls.one(VolumeAdminCalls.export(volume, request), ExportView.class);
     }
 
     /** Withdraws the only order to offer a volume. */
@@ -458,11 +436,11 @@ public final class AdminClient {
 
     /** Withdraws one gateway's order; empty: the only one. */
     public void removeExport(String volume, Optional<String> gateway) {
-        calls.call(AdminCall.delete(Routes.export(volume, gateway)));
+        calls.call(VolumeAdminCalls.removeExport(volume, gateway));
     }
 
     public void detach(String volume, DetachRequest request) {
-        calls.call(AdminCall.post(Routes.path(Routes.VOLUME_DETACH, volume), request));
+        calls.call(VolumeAdminCalls.detach(volume, request));
     }
 
     public List<AttachmentView> attachments() {
@@ -477,6 +455,6 @@ public final class AdminClient {
      * @param force also if it is up or holds volumes, which are taken from it
      */
     public void removeGateway(String name, boolean force) {
-        calls.call(AdminCall.delete(Routes.removal(name, force)));
+        calls.call(ClusterCalls.removeGateway(name, force));
     }
 }

@@ -22,22 +22,19 @@ public final class DiskClient {
 
     /** Returns once the node has opened it, or after a while. It may be repeated. */
     public DiskView add(String node, AddDiskRequest request) {
-        return calls.one(
-                AdminCall.post(Routes.ofNode(Routes.NODE_DISKS, node), request), DiskView.class);
+        return calls.one(ClusterCalls.addDisk(node, request), DiskView.class);
     }
 
     public DiskView setDuty(String node, UUID disk, DiskDutyRequest request) {
-        return calls.one(
-                AdminCall.post(Routes.ofDisk(Routes.DISK_DUTY, node, disk), request),
-                DiskView.class);
+        return calls.one(ClusterCalls.setDiskDuty(node, disk, request), DiskView.class);
     }
 
     public void remove(String node, UUID disk) {
-        calls.call(AdminCall.delete(Routes.ofDisk(Routes.DISK, node, disk)));
+        calls.call(ClusterCalls.removeDisk(node, disk));
     }
 
     /** From node to node: gives a folder of the node that is asked an id and a port. */
     public DataDir prepare(AddDiskRequest request) {
-        return calls.one(AdminCall.post(Routes.NODE_PREPARE_DISK, request), DataDir.class);
+        return calls.one(ClusterCalls.prepareDisk(request), DataDir.class);
     }
 }

@@ -1,6 +1,5 @@
 package io.mirach.admin;
 
-import io.mirach.model.HostOrder;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.time.Duration;
@@ -43,18 +42,17 @@ public final class HostClient {
      * The same, but fails with STALE_REVISION unless the volume still has the users of that view.
      */
     public HostOrderView order(VolumeView seen, HostOrderRequest request, Duration patience) {
-        String path = Routes.path(Routes.VOLUME_HOSTS, seen.name());
         return calls.one(
-                AdminCall.post(path + "?wait=" + patience.toSeconds() + "s", request).asOf(seen),
+                VolumeAdminCalls.orderHost(seen.name(), request)
+                        .with("wait", patience.toSeconds() + "s")
+                        .asOf(seen),
                 HostOrderView.class);
     }
 
     /** Returns once the host is fenced in every placement group, whatever order it has, or none. */
     public void withdraw(String volume, String host) {
-        String path =
-                Routes.path(Routes.VOLUME_HOST, volume)
-                        .replace("{host}", HostOrder.checkHost(host));
-        amongOthers(volume, seen -> calls.call(AdminCall.delete(path).asOf(seen)));
+        AdminCall withdrawal = VolumeAdminCalls.withdrawHost(volume, host);
+        amongOthers(volume, seen -> calls.call(withdrawal.asOf(seen)));
     }
 
     /** Makes the change again while those of other hosts come first. */

@@ -53,6 +53,6 @@ public final class PlatformClient {
      * @param now without a way back
      */
     public void deleteKeepingSnapshots(String volume, boolean now) {
-        calls.call(AdminCall.delete(Routes.deletionKeepingSnapshots(volume, now)));
+        calls.call(VolumeAdminCalls.deleteKeepingSnapshots(volume, now));
     }
 }

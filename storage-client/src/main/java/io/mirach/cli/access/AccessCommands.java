@@ -3,6 +3,7 @@ package io.mirach.cli.access;
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.Routes;
+import io.mirach.admin.access.AccessCalls;
 import io.mirach.admin.access.AccessClient;
 import io.mirach.admin.access.AccessView;
 import io.mirach.cli.ChangeCommand;
@@ -110,7 +111,7 @@ final class AccessCommands {
 
         @Override
         protected List<AdminCall> requests() {
-            return List.of(AdminCall.delete(Routes.revocation(word(), name, force)));
+            return List.of(AccessCalls.revoke(word(), name, force));
         }
 
         @Override

@@ -3,6 +3,7 @@ package io.mirach.cli.access;
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.Routes;
+import io.mirach.admin.access.AccessCalls;
 import io.mirach.admin.access.AccessClient;
 import io.mirach.admin.access.AccessView;
 import io.mirach.admin.access.AuthorityView;
@@ -104,7 +105,7 @@ final class AuthorityCommands {
                         ErrorCode.INVALID_ARGUMENT,
                         "--curl would put the CA's key on a command line");
             }
-            return List.of(AdminCall.post(Routes.CA, body()));
+            return List.of(AccessCalls.rotate(body()));
         }
 
         @Override

@@ -2,9 +2,8 @@ package io.mirach.cli.access;
 
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
-import io.mirach.admin.Routes;
+import io.mirach.admin.access.AccessCalls;
 import io.mirach.admin.access.AccessClient;
-import io.mirach.admin.access.ForceRequest;
 import io.mirach.admin.access.SecurityView;
 import io.mirach.cli.ChangeCommand;
 import java.io.PrintWriter;
@@ -37,7 +36,7 @@ final class ClosingCommands {
 
         @Override
         protected List<AdminCall> requests() {
-            return List.of(AdminCall.post(Routes.CLUSTER_SECURE, ForceRequest.of(false)));
+            return List.of(AccessCalls.secure());
         }
 
         @Override
@@ -64,7 +63,7 @@ final class ClosingCommands {
 
         @Override
         protected List<AdminCall> requests() {
-            return List.of(AdminCall.post(Routes.CLUSTER_CLOSE, ForceRequest.of(force)));
+            return List.of(AccessCalls.close(force));
         }
 
         @Override
@@ -101,7 +100,7 @@ final class ClosingCommands {
 
         @Override
         protected List<AdminCall> requests() {
-            return List.of(AdminCall.post(Routes.CLUSTER_REOPEN, ForceRequest.of(false)));
+            return List.of(AccessCalls.reopen());
         }
 
         @Override

@@ -2,7 +2,7 @@ package io.mirach.cli.access;
 
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
-import io.mirach.admin.Routes;
+import io.mirach.admin.access.AccessCalls;
 import io.mirach.admin.access.AccessClient;
 import io.mirach.admin.access.CodeView;
 import io.mirach.admin.access.GrantRequest;
@@ -34,7 +34,7 @@ abstract class InviteCommand extends ChangeCommand {
 
     @Override
     protected final List<AdminCall> requests() {
-        return List.of(AdminCall.post(Routes.CODES, checked(this::grant)));
+        return List.of(AccessCalls.invite(checked(this::grant)));
     }
 
     @Override

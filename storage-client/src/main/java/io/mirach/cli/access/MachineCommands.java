@@ -2,7 +2,7 @@ package io.mirach.cli.access;
 
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
-import io.mirach.admin.Routes;
+import io.mirach.admin.access.AccessCalls;
 import io.mirach.admin.access.AccessClient;
 import io.mirach.admin.access.FoundingView;
 import io.mirach.admin.access.GrantRequest;
@@ -81,7 +81,7 @@ final class MachineCommands {
 
         @Override
         protected List<AdminCall> requests() {
-            return List.of(AdminCall.post(Routes.NODE_JOIN, new NodeJoinRequest(parsed().text())));
+            return List.of(AccessCalls.joinNode(new NodeJoinRequest(parsed().text())));
         }
 
         @Override

@@ -2,7 +2,7 @@ package io.mirach.cli.access;
 
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
-import io.mirach.admin.Routes;
+import io.mirach.admin.access.AccessCalls;
 import io.mirach.admin.access.AccessClient;
 import io.mirach.admin.access.GrantRequest;
 import io.mirach.admin.access.TokenView;
@@ -126,7 +126,7 @@ final class UserCommands {
 
         @Override
         protected List<AdminCall> requests() {
-            return List.of(AdminCall.post(Routes.TOKENS, InviteCommand.checked(holder::request)));
+            return List.of(AccessCalls.createToken(InviteCommand.checked(holder::request)));
         }
 
         @Override

@@ -4,6 +4,7 @@ import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.Routes;
 import io.mirach.admin.VolumeView;
+import io.mirach.admin.backup.BackupCalls;
 import io.mirach.admin.backup.BackupClient;
 import io.mirach.admin.backup.BackupPaths;
 import io.mirach.admin.backup.BackupRestoreRequest;
@@ -206,7 +207,7 @@ final class BackupRestoreCommand extends ChangeCommand {
                 all
                         ? AdminCall.get(
                                 Routes.path(BackupPaths.STORED_CHAINS, Arguments.name(store())))
-                        : AdminCall.post(BackupPaths.RESTORES, body(source().name())));
+                        : BackupCalls.restore(body(source().name())));
     }
 
     /**

@@ -2,6 +2,7 @@ package io.mirach.cli.backup;
 
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.backup.BackupCalls;
 import io.mirach.admin.backup.BackupClient;
 import io.mirach.admin.backup.BackupPaths;
 import io.mirach.admin.backup.BackupScheduleRequest;
@@ -123,9 +124,7 @@ final class BackupScheduleCommand extends ChangeCommand {
         Arguments.require(!(off && newChain), "--off begins no new chain", "leave one of them out");
         return off
                 ? List.of(AdminCall.get(BackupPaths.CHAINS))
-                : bodies().stream()
-                        .map(body -> AdminCall.post(BackupPaths.SCHEDULES, body))
-                        .toList();
+                : bodies().stream().map(BackupCalls::schedule).toList();
     }
 
     private List<ChainView> scheduled(BackupClient client) {

@@ -2,9 +2,8 @@ package io.mirach.cli.backup;
 
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
-import io.mirach.admin.Routes;
+import io.mirach.admin.backup.BackupCalls;
 import io.mirach.admin.backup.BackupClient;
-import io.mirach.admin.backup.BackupPaths;
 import io.mirach.admin.backup.ChainView;
 import io.mirach.admin.backup.PromoteRequest;
 import io.mirach.admin.backup.PromotionView;
@@ -139,8 +138,8 @@ final class HandOverCommands {
 
         @Override
         protected List<AdminCall> requests() {
-            String path = Routes.path(BackupPaths.DEMOTION, Arguments.name(volume));
-            return List.of(undo ? AdminCall.delete(path) : AdminCall.post(path));
+            Arguments.name(volume);
+            return List.of(undo ? BackupCalls.undoDemotion(volume) : BackupCalls.demote(volume));
         }
 
         @Override

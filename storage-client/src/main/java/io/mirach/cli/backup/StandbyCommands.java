@@ -3,6 +3,7 @@ package io.mirach.cli.backup;
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.CloneRequest;
+import io.mirach.admin.backup.BackupCalls;
 import io.mirach.admin.backup.BackupClient;
 import io.mirach.admin.backup.BackupPaths;
 import io.mirach.admin.backup.StandbyRequest;
@@ -187,7 +188,7 @@ final class StandbyCommands {
 
         @Override
         protected List<AdminCall> requests() {
-            return List.of(AdminCall.post(BackupPaths.STANDBYS, body()));
+            return List.of(BackupCalls.createStandby(body()));
         }
 
         @Override

@@ -2,8 +2,8 @@ package io.mirach.cli.backup;
 
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
-import io.mirach.admin.Routes;
 import io.mirach.admin.backup.AddStoreRequest;
+import io.mirach.admin.backup.BackupCalls;
 import io.mirach.admin.backup.BackupClient;
 import io.mirach.admin.backup.BackupPaths;
 import io.mirach.cli.ChangeCommand;
@@ -66,7 +66,7 @@ final class StoreCommands {
 
         @Override
         protected List<AdminCall> requests() {
-            return List.of(AdminCall.post(BackupPaths.STORES, body()));
+            return List.of(BackupCalls.addStore(body()));
         }
 
         @Override
@@ -130,7 +130,7 @@ final class StoreCommands {
 
         @Override
         protected List<AdminCall> requests() {
-            return List.of(AdminCall.delete(Routes.path(BackupPaths.STORE, Arguments.name(name))));
+            return List.of(BackupCalls.removeStore(Arguments.name(name)));
         }
 
         @Override

@@ -2,11 +2,13 @@ package io.mirach.cli.cluster;
 
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.ClusterCalls;
 import io.mirach.admin.ClusterView;
 import io.mirach.admin.InitRequest;
 import io.mirach.admin.NodeView;
 import io.mirach.admin.Routes;
 import io.mirach.admin.StatusView;
+import io.mirach.admin.access.AccessCalls;
 import io.mirach.admin.access.AccessClient;
 import io.mirach.admin.access.FoundRequest;
 import io.mirach.admin.access.FoundingView;
@@ -118,8 +120,8 @@ public final class ClusterCommands {
         protected List<AdminCall> requests() {
             return List.of(
                     isForThisNode()
-                            ? AdminCall.post(Routes.CLUSTER_FOUND, founding())
-                            : AdminCall.post(Routes.CLUSTER_INIT, body()));
+                            ? AccessCalls.found(founding())
+                            : ClusterCalls.initCluster(body()));
         }
 
         @Override

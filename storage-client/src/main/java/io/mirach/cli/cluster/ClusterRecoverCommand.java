@@ -2,10 +2,10 @@ package io.mirach.cli.cluster;
 
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.ClusterCalls;
 import io.mirach.admin.ClusterRecoverRequest;
 import io.mirach.admin.ClusterRecoveryView;
 import io.mirach.admin.NodeSummary;
-import io.mirach.admin.Routes;
 import io.mirach.admin.StatusView;
 import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.Progress;
@@ -84,8 +84,8 @@ final class ClusterRecoverCommand extends ChangeCommand {
         }
         return List.of(
                 discardOld
-                        ? AdminCall.delete(Routes.CLUSTER_RECOVERY)
-                        : AdminCall.post(Routes.CLUSTER_RECOVERY, new ClusterRecoverRequest(true)));
+                        ? ClusterCalls.endClusterRecovery()
+                        : ClusterCalls.recoverCluster(new ClusterRecoverRequest(true)));
     }
 
     @Override

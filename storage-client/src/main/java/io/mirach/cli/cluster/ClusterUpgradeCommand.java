@@ -2,9 +2,9 @@ package io.mirach.cli.cluster;
 
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.ClusterCalls;
 import io.mirach.admin.NodeSummary;
 import io.mirach.admin.NodeView;
-import io.mirach.admin.Routes;
 import io.mirach.admin.StatusView;
 import io.mirach.admin.UpgradeView;
 import io.mirach.cli.ChangeCommand;
@@ -36,7 +36,7 @@ final class ClusterUpgradeCommand extends ChangeCommand {
 
     @Override
     protected List<AdminCall> requests() {
-        return List.of(AdminCall.post(Routes.CLUSTER_UPGRADE));
+        return List.of(ClusterCalls.upgrade());
     }
 
     private static UpgradeView look(AdminClient client) {

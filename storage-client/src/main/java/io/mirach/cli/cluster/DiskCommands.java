@@ -3,6 +3,7 @@ package io.mirach.cli.cluster;
 import io.mirach.admin.AddDiskRequest;
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.ClusterCalls;
 import io.mirach.admin.DiskClient;
 import io.mirach.admin.DiskDutyRequest;
 import io.mirach.admin.DiskView;
@@ -110,9 +111,7 @@ public final class DiskCommands {
 
         @Override
         protected List<AdminCall> requests() {
-            return List.of(
-                    AdminCall.post(
-                            Routes.ofNode(Routes.NODE_DISKS, node), new AddDiskRequest(path)));
+            return List.of(ClusterCalls.addDisk(node, new AddDiskRequest(path)));
         }
 
         @Override
@@ -189,8 +188,7 @@ public final class DiskCommands {
 
         @Override
         AdminCall request(UUID id) {
-            return AdminCall.post(
-                    Routes.ofDisk(Routes.DISK_DUTY, node, id), new DiskDutyRequest(!cancel));
+            return ClusterCalls.setDiskDuty(node, id, new DiskDutyRequest(!cancel));
         }
 
         @Override
@@ -260,7 +258,7 @@ public final class DiskCommands {
     static final class Remove extends OfDisk {
         @Override
         AdminCall request(UUID id) {
-            return AdminCall.delete(Routes.ofDisk(Routes.DISK, node, id));
+            return ClusterCalls.removeDisk(node, id);
         }
 
         @Override

@@ -2,10 +2,10 @@ package io.mirach.cli.cluster;
 
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.ClusterCalls;
 import io.mirach.admin.ExportView;
 import io.mirach.admin.GatewayView;
 import io.mirach.admin.HostOrderView;
-import io.mirach.admin.Routes;
 import io.mirach.admin.VolumeView;
 import io.mirach.admin.access.AccessClient;
 import io.mirach.cli.ChangeCommand;
@@ -70,7 +70,7 @@ final class GatewayRemoveCommand extends ChangeCommand {
 
     @Override
     protected List<AdminCall> requests() {
-        return List.of(AdminCall.delete(Routes.removal(name, force)));
+        return List.of(ClusterCalls.removeGateway(name, force));
     }
 
     /** Whether it has only a key or a code, as a backup worker that listens nowhere. */

@@ -2,8 +2,8 @@ package io.mirach.cli.cluster;
 
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
-import io.mirach.admin.pool.LevellingRequest;
 import io.mirach.admin.pool.LevellingView;
+import io.mirach.admin.pool.PoolCalls;
 import io.mirach.admin.pool.PoolClient;
 import io.mirach.cli.ByteSize;
 import io.mirach.cli.ChangeCommand;
@@ -56,7 +56,7 @@ public final class LevellingCommands {
 
         @Override
         protected List<AdminCall> requests() {
-            return List.of(AdminCall.post(PoolClient.LEVELLING, new LevellingRequest(state())));
+            return List.of(PoolCalls.setLevelling(state()));
         }
 
         @Override

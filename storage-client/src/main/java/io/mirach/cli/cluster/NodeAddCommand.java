@@ -3,9 +3,9 @@ package io.mirach.cli.cluster;
 import io.mirach.admin.AddNodeRequest;
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.ClusterCalls;
 import io.mirach.admin.NodeSummary;
 import io.mirach.admin.NodeView;
-import io.mirach.admin.Routes;
 import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.Progress;
 import io.mirach.model.NodeDuty;
@@ -51,7 +51,7 @@ final class NodeAddCommand extends ChangeCommand {
 
     @Override
     protected List<AdminCall> requests() {
-        return List.of(AdminCall.post(Routes.NODES, body()));
+        return List.of(ClusterCalls.addNode(body()));
     }
 
     @Override

@@ -2,10 +2,10 @@ package io.mirach.cli.cluster;
 
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.ClusterCalls;
 import io.mirach.admin.NodeDutyRequest;
 import io.mirach.admin.NodeSummary;
 import io.mirach.admin.PgView;
-import io.mirach.admin.Routes;
 import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.Wording;
 import io.mirach.model.NodeDuty;
@@ -54,7 +54,7 @@ final class NodeDrainCommand extends ChangeCommand {
 
     @Override
     protected List<AdminCall> requests() {
-        return List.of(AdminCall.post(Routes.ofNode(Routes.NODE_DUTY, node), body()));
+        return List.of(ClusterCalls.setDuty(node, body()));
     }
 
     @Override

@@ -2,8 +2,8 @@ package io.mirach.cli.cluster;
 
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.ClusterCalls;
 import io.mirach.admin.NodeSummary;
-import io.mirach.admin.Routes;
 import io.mirach.cli.ChangeCommand;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -27,7 +27,7 @@ final class NodeRemoveCommand extends ChangeCommand {
 
     @Override
     protected List<AdminCall> requests() {
-        return List.of(AdminCall.delete(Routes.ofNode(Routes.NODE_OF_CLUSTER, node)));
+        return List.of(ClusterCalls.removeNode(node));
     }
 
     @Override

@@ -2,11 +2,11 @@ package io.mirach.cli.cluster;
 
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.ClusterCalls;
 import io.mirach.admin.ErrorView;
 import io.mirach.admin.PgView;
 import io.mirach.admin.RecoverRequest;
 import io.mirach.admin.RecoveryView;
-import io.mirach.admin.Routes;
 import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.Progress;
 import io.mirach.protocol.ErrorCode;
@@ -117,7 +117,7 @@ final class PgRecoverCommand extends ChangeCommand {
                     .withRemedy("mirach pg ls");
         }
         if (discardOld) {
-            return isForAll() ? List.of() : List.of(AdminCall.delete(Routes.recovery(number())));
+            return isForAll() ? List.of() : List.of(ClusterCalls.discardReplaced(number()));
         }
         if (!acceptDataLoss && !dryRun) {
             throw new MirachException(
@@ -132,9 +132,7 @@ final class PgRecoverCommand extends ChangeCommand {
                                     + (empty ? " --empty" : "")
                                     + " --accept-data-loss");
         }
-        return isForAll()
-                ? List.of()
-                : List.of(AdminCall.post(Routes.recovery(number()), request()));
+        return isForAll() ? List.of() : List.of(ClusterCalls.recover(number(), request()));
     }
 
     private RecoverRequest request() {

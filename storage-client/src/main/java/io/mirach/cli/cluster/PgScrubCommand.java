@@ -2,8 +2,8 @@ package io.mirach.cli.cluster;
 
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.ClusterCalls;
 import io.mirach.admin.PgView;
-import io.mirach.admin.Routes;
 import io.mirach.admin.ScrubRequest;
 import io.mirach.cli.ChangeCommand;
 import io.mirach.protocol.ErrorCode;
@@ -45,7 +45,7 @@ final class PgScrubCommand extends ChangeCommand {
 
     @Override
     protected List<AdminCall> requests() {
-        return List.of(AdminCall.post(Routes.PGS_SCRUB, body()));
+        return List.of(ClusterCalls.scrub(body()));
     }
 
     @Override

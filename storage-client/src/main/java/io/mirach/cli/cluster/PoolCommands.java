@@ -3,6 +3,7 @@ package io.mirach.cli.cluster;
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.pool.CreatePoolRequest;
+import io.mirach.admin.pool.PoolCalls;
 import io.mirach.admin.pool.PoolClient;
 import io.mirach.admin.pool.PoolSettings;
 import io.mirach.admin.pool.PoolView;
@@ -143,7 +144,7 @@ public final class PoolCommands {
 
         @Override
         protected List<AdminCall> requests() {
-            return List.of(AdminCall.post(PoolClient.POOLS, settings.checked(name, replicas)));
+            return List.of(PoolCalls.create(settings.checked(name, replicas)));
         }
 
         @Override
@@ -191,7 +192,7 @@ public final class PoolCommands {
                 throw new MirachException(ErrorCode.INVALID_ARGUMENT, "nothing to set")
                         .withRemedy("mirach pool set --help");
             }
-            return List.of(AdminCall.post(PoolClient.POOLS + "/" + name, body));
+            return List.of(PoolCalls.set(name, body));
         }
 
         @Override

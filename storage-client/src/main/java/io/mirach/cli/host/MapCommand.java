@@ -6,7 +6,7 @@ import io.mirach.admin.AdminClient;
 import io.mirach.admin.HostClient;
 import io.mirach.admin.HostOrderRequest;
 import io.mirach.admin.HostOrderView;
-import io.mirach.admin.Routes;
+import io.mirach.admin.VolumeAdminCalls;
 import io.mirach.admin.VolumeView;
 import io.mirach.cli.Progress;
 import io.mirach.cli.TimeSpan;
@@ -143,8 +143,8 @@ final class MapCommand extends DiskCommand {
     protected List<AdminCall> requests() {
         limit();
         return List.of(
-                AdminCall.post(
-                        Routes.path(Routes.VOLUME_HOSTS, checkedName()),
+                VolumeAdminCalls.orderHost(
+                        checkedName(),
                         request(HostIdentity.proposed(machine).nqn(), gateways, addresses)));
     }
 

@@ -4,7 +4,7 @@ import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.HostClient;
 import io.mirach.admin.HostOrderView;
-import io.mirach.admin.Routes;
+import io.mirach.admin.VolumeAdminCalls;
 import io.mirach.admin.VolumeView;
 import io.mirach.host.HostIdentity;
 import io.mirach.host.Machine;
@@ -40,9 +40,9 @@ final class UnmapCommand extends DiskCommand {
 
     @Override
     protected List<AdminCall> requests() {
-        String path = Routes.path(Routes.VOLUME_HOST, checkedName());
+        checkedName();
         return HostIdentity.storedNqn(machine).stream()
-                .map(host -> AdminCall.delete(path.replace("{host}", host)))
+                .map(host -> VolumeAdminCalls.withdrawHost(name, host))
                 .toList();
     }
 

@@ -3,6 +3,7 @@ package io.mirach.cli.key;
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.backup.AddKeyRequest;
+import io.mirach.admin.backup.BackupCalls;
 import io.mirach.admin.backup.BackupClient;
 import io.mirach.admin.backup.BackupPaths;
 import io.mirach.admin.backup.KeyCheckRequest;
@@ -121,9 +122,7 @@ final class KeyCommands {
                         .withRemedy("give --keys FOLDER or --transit");
             }
             return List.of(
-                    AdminCall.repeatablePost(
-                            BackupPaths.KEYS,
-                            request(existing.orElse(kind() + "-" + "0".repeat(32)))));
+                    BackupCalls.addKey(request(existing.orElse(kind() + "-" + "0".repeat(32)))));
         }
 
         @Override
@@ -227,9 +226,8 @@ final class KeyCommands {
         @Override
         protected List<AdminCall> requests() {
             return List.of(
-                    AdminCall.repeatablePost(
-                            BackupPaths.filled(BackupPaths.KEY_CHECK, KeyOptions.keyName(key)),
-                            new KeyCheckRequest("THE SAMPLE, UNWRAPPED")));
+                    BackupCalls.checkKey(
+                            KeyOptions.keyName(key), new KeyCheckRequest("THE SAMPLE, UNWRAPPED")));
         }
 
         private KeyCheckRequest unwrapSample(AdminClient client) {
@@ -280,9 +278,7 @@ final class KeyCommands {
 
         @Override
         protected List<AdminCall> requests() {
-            return List.of(
-                    AdminCall.post(
-                            BackupPaths.filled(BackupPaths.KEY_ROTATE, KeyOptions.keyName(key))));
+            return List.of(BackupCalls.rotateKey(KeyOptions.keyName(key)));
         }
 
         @Override

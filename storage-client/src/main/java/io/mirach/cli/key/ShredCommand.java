@@ -2,8 +2,8 @@ package io.mirach.cli.key;
 
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.backup.BackupCalls;
 import io.mirach.admin.backup.BackupClient;
-import io.mirach.admin.backup.BackupPaths;
 import io.mirach.admin.backup.ChainView;
 import io.mirach.admin.backup.DestroyedKeysRequest;
 import io.mirach.admin.backup.ErasureCertificateView;
@@ -82,7 +82,7 @@ abstract class ShredCommand extends ChangeCommand {
 
     @Override
     protected List<AdminCall> requests() {
-        return List.of(AdminCall.repeatablePost(BackupPaths.ERASURES, order()));
+        return List.of(BackupCalls.orderErasure(order()));
     }
 
     private boolean concerns(String project, Optional<String> volume) {

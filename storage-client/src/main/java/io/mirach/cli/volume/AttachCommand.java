@@ -7,7 +7,7 @@ import io.mirach.admin.ExportRequest;
 import io.mirach.admin.ExportView;
 import io.mirach.admin.GatewayView;
 import io.mirach.admin.HostOrderView;
-import io.mirach.admin.Routes;
+import io.mirach.admin.VolumeAdminCalls;
 import io.mirach.admin.VolumeView;
 import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.TimeSpan;
@@ -165,10 +165,7 @@ public final class AttachCommand extends ChangeCommand {
     @Override
     protected List<AdminCall> requests() {
         limit();
-        return List.of(
-                AdminCall.post(
-                        Routes.path(Routes.VOLUME_EXPORT, VolumeCommands.checkedName(name)),
-                        body()));
+        return List.of(VolumeAdminCalls.export(VolumeCommands.checkedName(name), body()));
     }
 
     @Override

@@ -3,9 +3,8 @@ package io.mirach.cli.volume;
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.HostClient;
-import io.mirach.admin.Routes;
+import io.mirach.admin.VolumeAdminCalls;
 import io.mirach.admin.VolumeView;
-import io.mirach.model.HostOrder;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
@@ -65,11 +64,7 @@ public final class DetachCommand extends EndAttachmentCommand {
         try {
             return hosts.stream()
                     .distinct()
-                    .map(
-                            host ->
-                                    AdminCall.delete(
-                                            Routes.path(Routes.VOLUME_HOST, name)
-                                                    .replace("{host}", HostOrder.checkHost(host))))
+                    .map(host -> VolumeAdminCalls.withdrawHost(name, host))
                     .toList();
         } catch (IllegalArgumentException e) {
             throw new MirachException(ErrorCode.INVALID_ARGUMENT, "--host: " + e.getMessage(), e)

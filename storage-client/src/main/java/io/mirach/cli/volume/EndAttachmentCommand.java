@@ -6,7 +6,7 @@ import io.mirach.admin.AttachmentView;
 import io.mirach.admin.DetachRequest;
 import io.mirach.admin.ExportView;
 import io.mirach.admin.HostOrderView;
-import io.mirach.admin.Routes;
+import io.mirach.admin.VolumeAdminCalls;
 import io.mirach.admin.VolumeView;
 import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.TimeSpan;
@@ -48,11 +48,9 @@ abstract class EndAttachmentCommand extends ChangeCommand {
         VolumeCommands.checkedName(name);
         limit();
         AdminCall endAttachment =
-                AdminCall.post(
-                        Routes.path(Routes.VOLUME_DETACH, name),
-                        new DetachRequest(forced(), gateway));
+                VolumeAdminCalls.detach(name, new DetachRequest(forced(), gateway));
         List<AdminCall> calls = new ArrayList<>();
-        calls.add(AdminCall.delete(Routes.export(name, gateway)));
+        calls.add(VolumeAdminCalls.removeExport(name, gateway));
         if (forced()) {
             calls.add(endAttachment);
         }

@@ -4,6 +4,7 @@ import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.ProjectView;
 import io.mirach.admin.Routes;
+import io.mirach.admin.VolumeAdminCalls;
 import io.mirach.cli.ByteSize;
 import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.PoolName;
@@ -210,9 +211,7 @@ public final class ProjectCommands {
 
         @Override
         protected List<AdminCall> requests() {
-            return List.of(
-                    AdminCall.post(
-                            Routes.path(Routes.PROJECT, VolumeCommands.checkedName(name)), body()));
+            return List.of(VolumeAdminCalls.setProject(VolumeCommands.checkedName(name), body()));
         }
 
         @Override
@@ -270,9 +269,7 @@ public final class ProjectCommands {
 
         @Override
         protected List<AdminCall> requests() {
-            return List.of(
-                    AdminCall.delete(
-                            Routes.path(Routes.PROJECT, VolumeCommands.checkedName(name))));
+            return List.of(VolumeAdminCalls.removeProject(VolumeCommands.checkedName(name)));
         }
 
         @Override

@@ -6,6 +6,7 @@ import io.mirach.admin.CreateSnapshotRequest;
 import io.mirach.admin.CreateSnapshotSetRequest;
 import io.mirach.admin.Routes;
 import io.mirach.admin.SnapshotView;
+import io.mirach.admin.VolumeAdminCalls;
 import io.mirach.cli.ByteSize;
 import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.ListCommand;
@@ -118,10 +119,9 @@ public final class SnapshotCommands {
             SnapshotName first = snapshots.get(0);
             return List.of(
                     snapshots.size() > 1
-                            ? AdminCall.post(Routes.SNAPSHOTS, new CreateSnapshotSetRequest(names))
-                            : AdminCall.post(
-                                    Routes.path(Routes.VOLUME_SNAPSHOTS, first.volume()),
-                                    new CreateSnapshotRequest(first.name())));
+                            ? VolumeAdminCalls.createSnapshots(new CreateSnapshotSetRequest(names))
+                            : VolumeAdminCalls.createSnapshot(
+                                    first.volume(), new CreateSnapshotRequest(first.name())));
         }
 
         @Override
@@ -282,8 +282,7 @@ public final class SnapshotCommands {
         @Override
         protected List<AdminCall> requests() {
             return snapshots().stream()
-                    .map(Routes::of)
-                    .map(path -> AdminCall.delete(deferred ? Routes.deferred(path) : path))
+                    .map(name -> VolumeAdminCalls.deleteSnapshot(name, deferred))
                     .toList();
         }
 

@@ -3,8 +3,8 @@ package io.mirach.cli.volume;
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.ProtectSnapshotRequest;
-import io.mirach.admin.Routes;
 import io.mirach.admin.SnapshotView;
+import io.mirach.admin.VolumeAdminCalls;
 import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.MirachCommand;
 import io.mirach.cli.Moment;
@@ -75,10 +75,7 @@ final class SnapshotProtectCommand extends ChangeCommand {
 
     @Override
     protected List<AdminCall> requests() {
-        return List.of(
-                AdminCall.post(
-                        Routes.of(Routes.SNAPSHOT_PROTECTION, SnapshotCommands.parsed(name)),
-                        body()));
+        return List.of(VolumeAdminCalls.protectSnapshot(SnapshotCommands.parsed(name), body()));
     }
 
     @Override

@@ -3,7 +3,7 @@ package io.mirach.cli.volume;
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.RollbackRequest;
-import io.mirach.admin.Routes;
+import io.mirach.admin.VolumeAdminCalls;
 import io.mirach.admin.VolumeView;
 import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.MirachCommand;
@@ -76,10 +76,7 @@ final class SnapshotRollbackCommand extends ChangeCommand {
         if (to.isPresent()) {
             return TimeTravel.requests(name);
         }
-        return List.of(
-                AdminCall.post(
-                        Routes.of(Routes.SNAPSHOT_ROLLBACK, SnapshotCommands.parsed(name)),
-                        body()));
+        return List.of(VolumeAdminCalls.rollBack(SnapshotCommands.parsed(name), body()));
     }
 
     @Override

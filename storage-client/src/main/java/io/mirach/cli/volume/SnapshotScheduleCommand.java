@@ -2,8 +2,8 @@ package io.mirach.cli.volume;
 
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
-import io.mirach.admin.Routes;
 import io.mirach.admin.ScheduleRequest;
+import io.mirach.admin.VolumeAdminCalls;
 import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.TimeSpan;
 import io.mirach.model.SnapshotSchedule;
@@ -92,10 +92,7 @@ final class SnapshotScheduleCommand extends ChangeCommand {
 
     @Override
     protected List<AdminCall> requests() {
-        return List.of(
-                AdminCall.post(
-                        Routes.path(Routes.VOLUME_SCHEDULE, VolumeCommands.checkedName(name)),
-                        body()));
+        return List.of(VolumeAdminCalls.schedule(VolumeCommands.checkedName(name), body()));
     }
 
     @Override

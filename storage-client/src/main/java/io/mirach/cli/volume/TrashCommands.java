@@ -5,6 +5,7 @@ import io.mirach.admin.AdminClient;
 import io.mirach.admin.RestoreRequest;
 import io.mirach.admin.Routes;
 import io.mirach.admin.TrashedView;
+import io.mirach.admin.VolumeAdminCalls;
 import io.mirach.admin.VolumeView;
 import io.mirach.cli.ByteSize;
 import io.mirach.cli.ChangeCommand;
@@ -114,9 +115,8 @@ public final class TrashCommands {
         protected List<AdminCall> requests() {
             newName();
             return List.of(
-                    AdminCall.post(
-                            Routes.path(Routes.TRASH_RESTORE, VolumeCommands.checkedName(name)),
-                            new RestoreRequest(id, as)));
+                    VolumeAdminCalls.restore(
+                            VolumeCommands.checkedName(name), new RestoreRequest(id, as)));
         }
 
         @Override
@@ -168,10 +168,9 @@ public final class TrashCommands {
                         .withRemedy("mirach trash ls");
             }
             return List.of(
-                    AdminCall.delete(
-                            all
-                                    ? Routes.TRASH
-                                    : Routes.purge(VolumeCommands.checkedName(name), id)));
+                    all
+                            ? VolumeAdminCalls.emptyTrash()
+                            : VolumeAdminCalls.purge(VolumeCommands.checkedName(name), id));
         }
 
         @Override

@@ -3,7 +3,7 @@ package io.mirach.cli.volume;
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.CloneRequest;
-import io.mirach.admin.Routes;
+import io.mirach.admin.VolumeAdminCalls;
 import io.mirach.admin.VolumeView;
 import io.mirach.cli.ByteSize;
 import io.mirach.cli.ChangeCommand;
@@ -104,7 +104,7 @@ final class VolumeCloneCommand extends ChangeCommand {
         if (at.isPresent()) {
             return TimeTravel.requests(parent);
         }
-        return List.of(AdminCall.post(Routes.path(Routes.VOLUME_CLONES, volume()), body()));
+        return List.of(VolumeAdminCalls.cloneVolume(volume(), body()));
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.mirach.admin.HostOrderView;
 import io.mirach.admin.ParentView;
 import io.mirach.admin.PlatformClient;
 import io.mirach.admin.Routes;
+import io.mirach.admin.VolumeAdminCalls;
 import io.mirach.admin.VolumeView;
 import io.mirach.admin.pool.PoolClient;
 import io.mirach.cli.ByteSize;
@@ -161,7 +162,7 @@ public final class VolumeCommands {
 
         @Override
         protected List<AdminCall> requests() {
-            return List.of(AdminCall.post(Routes.VOLUMES, body()));
+            return List.of(VolumeAdminCalls.create(body()));
         }
 
         @Override
@@ -329,11 +330,11 @@ public final class VolumeCommands {
             return names.stream()
                     .map(VolumeCommands::checkedName)
                     .map(
-                            n ->
+                            name ->
                                     keepSnapshots
-                                            ? Routes.deletionKeepingSnapshots(n, now)
-                                            : Routes.deletion(n, now, withSnapshots))
-                    .map(path -> AdminCall.delete(deferred ? Routes.deferred(path) : path))
+                                            ? VolumeAdminCalls.deleteKeepingSnapshots(name, now)
+                                            : VolumeAdminCalls.delete(
+                                                    name, now, withSnapshots, deferred))
                     .toList();
         }
 

@@ -3,7 +3,7 @@ package io.mirach.cli.volume;
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.ParentView;
-import io.mirach.admin.Routes;
+import io.mirach.admin.VolumeAdminCalls;
 import io.mirach.admin.VolumeView;
 import io.mirach.cli.ByteSize;
 import io.mirach.cli.ChangeCommand;
@@ -41,9 +41,7 @@ final class VolumeFlattenCommand extends ChangeCommand {
 
     @Override
     protected List<AdminCall> requests() {
-        return List.of(
-                AdminCall.post(
-                        Routes.path(Routes.VOLUME_FLATTEN, VolumeCommands.checkedName(name))));
+        return List.of(VolumeAdminCalls.flatten(VolumeCommands.checkedName(name)));
     }
 
     @Override

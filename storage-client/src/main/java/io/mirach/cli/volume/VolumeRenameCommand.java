@@ -3,7 +3,7 @@ package io.mirach.cli.volume;
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.RenameRequest;
-import io.mirach.admin.Routes;
+import io.mirach.admin.VolumeAdminCalls;
 import io.mirach.admin.VolumeView;
 import io.mirach.cli.ChangeCommand;
 import io.mirach.model.Volume;
@@ -35,10 +35,7 @@ final class VolumeRenameCommand extends ChangeCommand {
 
     @Override
     protected List<AdminCall> requests() {
-        return List.of(
-                AdminCall.post(
-                        Routes.path(Routes.VOLUME_RENAME, VolumeCommands.checkedName(name)),
-                        body()));
+        return List.of(VolumeAdminCalls.rename(VolumeCommands.checkedName(name), body()));
     }
 
     @Override

@@ -3,7 +3,7 @@ package io.mirach.cli.volume;
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.ResizeRequest;
-import io.mirach.admin.Routes;
+import io.mirach.admin.VolumeAdminCalls;
 import io.mirach.admin.VolumeView;
 import io.mirach.cli.ByteSize;
 import io.mirach.cli.ChangeCommand;
@@ -67,8 +67,7 @@ final class VolumeResizeCommand extends ChangeCommand {
 
     @Override
     protected List<AdminCall> requests() {
-        ResizeRequest body = body();
-        return List.of(AdminCall.post(Routes.path(Routes.VOLUME_SIZE, name), body));
+        return List.of(VolumeAdminCalls.resize(name, body()));
     }
 
     @Override

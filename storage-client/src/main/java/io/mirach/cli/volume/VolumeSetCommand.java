@@ -2,7 +2,7 @@ package io.mirach.cli.volume;
 
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
-import io.mirach.admin.Routes;
+import io.mirach.admin.VolumeAdminCalls;
 import io.mirach.admin.VolumeSettings;
 import io.mirach.admin.VolumeView;
 import io.mirach.cli.ByteSize;
@@ -162,10 +162,7 @@ final class VolumeSetCommand extends ChangeCommand {
 
     @Override
     protected List<AdminCall> requests() {
-        return List.of(
-                AdminCall.post(
-                        Routes.path(Routes.VOLUME_SETTINGS, VolumeCommands.checkedName(name)),
-                        body()));
+        return List.of(VolumeAdminCalls.change(VolumeCommands.checkedName(name), body()));
     }
 
     @Override

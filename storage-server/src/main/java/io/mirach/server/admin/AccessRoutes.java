@@ -1,8 +1,5 @@
 package io.mirach.server.admin;
 
-import static io.mirach.server.admin.http.HttpMessages.body;
-
-import io.javalin.http.Context;
 import io.mirach.admin.Routes;
 import io.mirach.admin.access.AccessView;
 import io.mirach.admin.access.AuditHeadsView;
@@ -30,11 +27,9 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.admin.access.GrantAdmin;
 import io.mirach.server.admin.http.ApiCallers;
-import io.mirach.server.admin.http.HttpMessages;
 import io.mirach.server.admin.http.Paging;
 import io.mirach.server.admin.http.Parameter;
 import io.mirach.server.admin.http.Query;
-import java.util.Optional;
 
 /** The admin API's routes about keys, tokens, the CA and the audit log. */
 final class AccessRoutes {
@@ -50,59 +45,43 @@ final class AccessRoutes {
         routes.post(Routes.CLUSTER_SECURE, Permission.AT_THE_NODE)
                 .named("secureCluster", "Give an open cluster a CA and keys")
                 .details("Only the meta leader takes this.")
+                .first((node, request) -> refuseUnlessLeading(node.member().admin()))
                 .body(ForceRequest.class)
-                .answersHereOrOnLeader(
+                .answers(
                         SecurityView.class,
-                        (node, request) -> refuseUnlessLeading(node.member().admin()),
-                        (admin, request) -> {
-                            body(request, ForceRequest.class);
-                            return admin.closingAdmin().secure();
-                        });
+                        (admin, request, body) -> admin.closingAdmin().secure());
         routes.post(Routes.CLUSTER_CLOSE, Permission.CLOSE)
                 .named("closeCluster", "Refuse callers without a credential from now on")
                 .body(ForceRequest.class)
                 .answers(
                         SecurityView.class,
-                        (admin, request) ->
-                                admin.closingAdmin()
-                                        .close(
-                                                body(request, ForceRequest.class)
-                                                        .force()
-                                                        .orElse(false)));
+                        (admin, request, body) ->
+                                admin.closingAdmin().close(body.force().orElse(false)));
         routes.post(Routes.CLUSTER_REOPEN, Permission.AT_THE_NODE)
                 .named("reopenCluster", "Serve callers without a credential again")
                 .body(ForceRequest.class)
                 .answers(
                         SecurityView.class,
-                        (admin, request) -> {
-                            body(request, ForceRequest.class);
-                            return admin.closingAdmin().reopen();
-                        });
+                        (admin, request, body) -> admin.closingAdmin().reopen());
     }
 
     private static void grants(ApiRoutes routes) {
         routes.post(Routes.CODES, Permission.GRANT)
                 .named("createCode", "Make a one-time code for a user, node or gateway")
                 .body(GrantRequest.class)
-                .answers(
-                        CodeView.class,
-                        (admin, request) ->
-                                admin.grantAdmin().invite(body(request, GrantRequest.class)));
+                .answers(CodeView.class, (admin, request, body) -> admin.grantAdmin().invite(body));
         routes.post(Routes.TOKENS, Permission.GRANT)
                 .named("createToken", "Create a token")
                 .body(GrantRequest.class)
                 .answers(
                         TokenView.class,
-                        (admin, request) ->
-                                admin.grantAdmin().createToken(body(request, GrantRequest.class)));
+                        (admin, request, body) -> admin.grantAdmin().createToken(body));
         routes.post(Routes.CLIENTS, Permission.GRANT)
                 .named("certifyClient", "Issue the certificate of an NBD client")
                 .body(ClientRequest.class)
                 .answers(
                         ClientView.class,
-                        (admin, request) ->
-                                admin.grantAdmin()
-                                        .certifyClient(body(request, ClientRequest.class)));
+                        (admin, request, body) -> admin.grantAdmin().certifyClient(body));
         routes.post(Routes.OWN_TOKEN, Permission.RENEW_TOKEN)
                 .named("renewOwnToken", "Have the caller's token end one life from now")
                 .answers(RenewalView.class, (admin, request) -> admin.grantAdmin().renewOwnToken());
@@ -111,9 +90,7 @@ final class AccessRoutes {
                 .details(
                         "It replaces no key, and may be repeated. The gateway is listed once it has joined.")
                 .body(EnrolRequest.class)
-                .does(
-                        (admin, request) ->
-                                admin.grantAdmin().enrol(body(request, EnrolRequest.class)));
+                .does((admin, request, body) -> admin.grantAdmin().enrol(body));
         routes.delete(Routes.OWN_TOKEN, Permission.LOG_OUT)
                 .named("revokeOwnToken", "Revoke the caller's token")
                 .does((admin, request) -> admin.grantAdmin().logOut());
@@ -144,8 +121,7 @@ final class AccessRoutes {
                 .body(RotateRequest.class)
                 .answers(
                         AuthorityView.class,
-                        (admin, request) ->
-                                admin.grantAdmin().rotate(body(request, RotateRequest.class)));
+                        (admin, request, body) -> admin.grantAdmin().rotate(body));
         routes.get(Routes.AUDIT, Permission.SEE_AUDIT)
                 .named("listAuditRecords", "Read the audit log")
                 .paged()
@@ -158,9 +134,9 @@ final class AccessRoutes {
     }
 
     /** While nodes have no keys, the leader could not tell who has passed a request on. */
-    private static Optional<SecurityView> refuseUnlessLeading(ClusterAdmin admin) {
+    private static void refuseUnlessLeading(ClusterAdmin admin) {
         if (admin.leads()) {
-            return Optional.empty();
+            return;
         }
         throw new MirachException(
                         ErrorCode.NOT_LEADER, "this is done on the node that leads the meta group")
@@ -171,10 +147,6 @@ final class AccessRoutes {
                                 .orElse("see 'mirach status'"));
     }
 
-    private static JoinRequest joinOf(Context request) {
-        return HttpMessages.strangersBody(request, JoinRequest.class);
-    }
-
     /** Until a new cluster is formed, its first node answers what the meta leader does later. */
     private static void joining(ApiRoutes routes) {
         routes.post(Routes.CLUSTER_FOUND, Permission.AT_THE_NODE)
@@ -182,45 +154,34 @@ final class AccessRoutes {
                 .details("The answer has the codes for the other nodes.")
                 .body(FoundRequest.class)
                 .answersHere(
-                        FoundingView.class,
-                        (node, request) ->
-                                node.formation().found(body(request, FoundRequest.class)));
+                        FoundingView.class, (node, request, body) -> node.formation().found(body));
         routes.post(Routes.NODE_JOIN, Permission.AT_THE_NODE)
                 .named("joinCluster", "Have this node join a closed cluster")
                 .body(NodeJoinRequest.class)
                 .answersHere(
-                        FoundingView.class,
-                        (node, request) ->
-                                node.formation().join(body(request, NodeJoinRequest.class)));
+                        FoundingView.class, (node, request, body) -> node.formation().join(body));
         routes.post(Routes.JOIN, Permission.PUBLIC)
                 .named("redeemCode", "Redeem a code, to log in or to join")
-                .body(JoinRequest.class)
+                .strangersBody(JoinRequest.class)
                 .answersHereOrOnLeader(
                         JoinView.class,
-                        (node, request) -> node.formation().redeem(joinOf(request)),
-                        (admin, request) -> admin.grantAdmin().redeem(joinOf(request)));
+                        (node, request, body) -> node.formation().redeem(body),
+                        (admin, request, body) -> admin.grantAdmin().redeem(body));
         routes.post(Routes.JOIN_BY_KEY, Permission.RENEW)
                 .named("joinByKey", "Get the certificate and the trust for an enrolled key")
                 .body(KeyRequest.class)
                 .answers(
                         JoinView.class,
-                        (admin, request) ->
-                                admin.grantAdmin().joinByKey(body(request, KeyRequest.class)));
+                        (admin, request, body) -> admin.grantAdmin().joinByKey(body));
         routes.betweenNodes()
                 .post(Routes.JOIN_NODE, Permission.ENTER)
                 .named("enterCluster", "Make the calling node a member")
                 .body(EnterRequest.class)
                 .answersHereOrOnLeader(
                         FoundingView.class,
-                        (node, request) ->
-                                node.formation()
-                                        .enter(
-                                                ApiCallers.of(request).name(),
-                                                body(request, EnterRequest.class)),
-                        (admin, request) ->
-                                admin.nodeAdmin()
-                                        .enter(
-                                                ApiCallers.of(request).name(),
-                                                body(request, EnterRequest.class)));
+                        (node, request, body) ->
+                                node.formation().enter(ApiCallers.of(request).name(), body),
+                        (admin, request, body) ->
+                                admin.nodeAdmin().enter(ApiCallers.of(request).name(), body));
     }
 }

@@ -1,7 +1,5 @@
 package io.mirach.server.admin;
 
-import static io.mirach.server.admin.http.HttpMessages.body;
-
 import io.javalin.http.Context;
 import io.mirach.admin.backup.AddKeyRequest;
 import io.mirach.admin.backup.AddStoreRequest;
@@ -78,8 +76,7 @@ final class BackupRoutes {
                 .body(AddStoreRequest.class)
                 .answers(
                         BackupStore.class,
-                        (admin, request) ->
-                                admin.chainAdmin().addStore(body(request, AddStoreRequest.class)));
+                        (admin, request, body) -> admin.chainAdmin().addStore(body));
         routes.delete(BackupPaths.STORE, Permission.ADMINISTER)
                 .named("removeBackupStore", "Forget a backup store and its chains")
                 .does(
@@ -106,13 +103,11 @@ final class BackupRoutes {
     private static void addSchedules(ApiRoutes routes) {
         routes.post(BackupPaths.SCHEDULES, Permission.MAINTAIN)
                 .named("scheduleBackups", "Back volumes up together, on a schedule")
-                .body(BackupScheduleRequest.class)
                 .destroys()
+                .body(BackupScheduleRequest.class)
                 .lists(
                         ChainView.class,
-                        (admin, request) ->
-                                admin.chainAdmin()
-                                        .schedule(body(request, BackupScheduleRequest.class)));
+                        (admin, request, body) -> admin.chainAdmin().schedule(body));
         routes.delete(BackupPaths.CHAIN_SCHEDULE, Permission.MAINTAIN)
                 .named("endChain", "End a chain, and keep its backups")
                 .does((admin, request) -> admin.chainAdmin().unschedule(chain(request)));
@@ -213,9 +208,7 @@ final class BackupRoutes {
                 .body(BackupRestoreRequest.class)
                 .answers(
                         RestoreView.class,
-                        (admin, request) ->
-                                admin.followerAdmin()
-                                        .restore(body(request, BackupRestoreRequest.class)));
+                        (admin, request, body) -> admin.followerAdmin().restore(body));
         routes.get(BackupPaths.RESTORE, Permission.SEE_VOLUMES)
                 .named("getRestore", "Show a restore")
                 .answers(
@@ -247,20 +240,15 @@ final class BackupRoutes {
                 .body(StandbyRequest.class)
                 .answers(
                         StandbyView.class,
-                        (admin, request) ->
-                                admin.followerAdmin()
-                                        .createStandby(body(request, StandbyRequest.class)));
+                        (admin, request, body) -> admin.followerAdmin().createStandby(body));
         routes.post(BackupPaths.PROMOTE, Permission.MAINTAIN)
                 .named("promoteStandby", "Open a standby's volumes, with chains of their own")
-                .body(PromoteRequest.class)
                 .destroys()
+                .body(PromoteRequest.class)
                 .answers(
                         PromotionView.class,
-                        (admin, request) ->
-                                admin.followerAdmin()
-                                        .promote(
-                                                number(request, "id"),
-                                                body(request, PromoteRequest.class)));
+                        (admin, request, body) ->
+                                admin.followerAdmin().promote(number(request, "id"), body));
         routes.delete(BackupPaths.STANDBY, Permission.MAINTAIN)
                 .named("stopStandby", "Open a standby's volumes without chains")
                 .does((admin, request) -> admin.followerAdmin().stopStandby(number(request, "id")));
@@ -291,20 +279,14 @@ final class BackupRoutes {
         routes.post(BackupPaths.KEYS, Permission.ADMINISTER)
                 .named("addBackupKey", "Name a wrapping key")
                 .body(AddKeyRequest.class)
-                .answers(
-                        KeyView.class,
-                        (admin, request) ->
-                                admin.keyAdmin().add(body(request, AddKeyRequest.class)));
+                .answers(KeyView.class, (admin, request, body) -> admin.keyAdmin().add(body));
         routes.post(BackupPaths.KEY_CHECK, Permission.ADMINISTER)
                 .named("checkBackupKey", "Show that a copy of a key works")
                 .body(KeyCheckRequest.class)
                 .answers(
                         KeyView.class,
-                        (admin, request) ->
-                                admin.keyAdmin()
-                                        .check(
-                                                request.pathParam("name"),
-                                                body(request, KeyCheckRequest.class)));
+                        (admin, request, body) ->
+                                admin.keyAdmin().check(request.pathParam("name"), body));
         routes.post(BackupPaths.KEY_ROTATE, Permission.ADMINISTER)
                 .named("rotateBackupKey", "Say that a key has a new version")
                 .answers(
@@ -325,22 +307,18 @@ final class BackupRoutes {
                                         ErasureView::id));
         routes.post(BackupPaths.ERASURES, Permission.ADMINISTER)
                 .named("orderErasure", "End the backups of a volume or project for good")
-                .body(ErasureRequest.class)
                 .destroys()
+                .body(ErasureRequest.class)
                 .answers(
                         ErasureView.class,
-                        (admin, request) ->
-                                admin.keyAdmin().orderErasure(body(request, ErasureRequest.class)));
+                        (admin, request, body) -> admin.keyAdmin().orderErasure(body));
         routes.post(BackupPaths.ERASURE_CERTIFICATE, Permission.ADMINISTER)
                 .named("certifyErasure", "Check that the keys are gone, and attest it")
                 .body(DestroyedKeysRequest.class)
                 .answers(
                         ErasureCertificateView.class,
-                        (admin, request) ->
-                                admin.keyAdmin()
-                                        .certify(
-                                                number(request, "id"),
-                                                body(request, DestroyedKeysRequest.class)));
+                        (admin, request, body) ->
+                                admin.keyAdmin().certify(number(request, "id"), body));
         routes.get(BackupPaths.ERASURE_CERTIFICATE, Permission.SEE_ERASURES)
                 .named("getErasureCertificate", "Get the certificate of an erasure")
                 .answers(
@@ -352,16 +330,11 @@ final class BackupRoutes {
         routes.post(BackupPaths.WORK, Permission.RUN_BACKUPS)
                 .named("getBackupWork", "Give a backup worker its jobs")
                 .body(WorkRequest.class)
-                .answers(
-                        WorkView.class,
-                        (admin, request) ->
-                                admin.backupDesk().work(body(request, WorkRequest.class)));
+                .answers(WorkView.class, (admin, request, body) -> admin.backupDesk().work(body));
         routes.post(BackupPaths.REPORTS, Permission.RUN_BACKUPS)
                 .named("reportBackupWork", "Take a backup worker's report")
                 .body(JobReport.class)
-                .does(
-                        (admin, request) ->
-                                admin.backupDesk().report(body(request, JobReport.class)));
+                .does((admin, request, body) -> admin.backupDesk().report(body));
     }
 
     private static List<StoredChainView> storedChains(ClusterAdmin admin, Context request) {

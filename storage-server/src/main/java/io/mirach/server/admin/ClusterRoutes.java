@@ -1,6 +1,5 @@
 package io.mirach.server.admin;
 
-import static io.mirach.server.admin.http.HttpMessages.body;
 import static io.mirach.server.admin.http.HttpMessages.digest;
 import static io.mirach.server.admin.http.HttpMessages.nodeName;
 import static io.mirach.server.admin.http.HttpMessages.pg;
@@ -93,16 +92,16 @@ final class ClusterRoutes {
         routes.post(Routes.CLUSTER_RECOVERY, Permission.AT_THE_NODE)
                 .named("recoverCluster", "Recover the meta group from this node's replica")
                 .details("The node starts again.")
-                .body(ClusterRecoverRequest.class)
                 .destroys()
+                .body(ClusterRecoverRequest.class)
                 .answersHere(
                         ClusterRecoveryView.class,
-                        (node, request) -> {
-                            body(request, ClusterRecoverRequest.class);
-                            return node.member()
-                                    .recovery()
-                                    .recover(ApiCallers.of(request), ApiCallers.action(request));
-                        });
+                        (node, request, body) ->
+                                node.member()
+                                        .recovery()
+                                        .recover(
+                                                ApiCallers.of(request),
+                                                ApiCallers.action(request)));
         routes.delete(Routes.CLUSTER_RECOVERY, Permission.ADMINISTER)
                 .named("finishClusterRecovery", "Declare that all is checked after a recovery")
                 .does((admin, request) -> admin.endRecovery());
@@ -130,20 +129,14 @@ final class ClusterRoutes {
         routes.post(Routes.NODES, Permission.ADMINISTER)
                 .named("addNode", "Add a node, or replace its lost data dirs")
                 .body(AddNodeRequest.class)
-                .answers(
-                        NodeSummary.class,
-                        (admin, request) ->
-                                admin.nodeAdmin().add(body(request, AddNodeRequest.class)));
+                .answers(NodeSummary.class, (admin, request, body) -> admin.nodeAdmin().add(body));
         routes.post(Routes.NODE_DUTY, Permission.MAINTAIN)
                 .named("setNodeDuty", "Begin or end a node's draining or maintenance")
                 .body(NodeDutyRequest.class)
                 .answers(
                         NodeSummary.class,
-                        (admin, request) ->
-                                admin.nodeAdmin()
-                                        .setDuty(
-                                                nodeName(request),
-                                                body(request, NodeDutyRequest.class)));
+                        (admin, request, body) ->
+                                admin.nodeAdmin().setDuty(nodeName(request), body));
         routes.delete(Routes.NODE_OF_CLUSTER, Permission.ADMINISTER)
                 .named("removeNode", "Remove a node that is drained")
                 .does((admin, request) -> admin.nodeAdmin().remove(nodeName(request)));
@@ -168,9 +161,7 @@ final class ClusterRoutes {
         routes.post(Routes.PGS_SCRUB, Permission.MAINTAIN)
                 .named("scrubPlacementGroups", "Scrub placement groups soon")
                 .body(ScrubRequest.class)
-                .does(
-                        (admin, request) ->
-                                admin.scrubAdmin().scrub(body(request, ScrubRequest.class)));
+                .does((admin, request, body) -> admin.scrubAdmin().scrub(body));
         routes.get(Routes.PG_VERIFICATION, Permission.OBSERVE)
                 .named("getVerification", "Show whether a group's replicas were equal")
                 .answers(
@@ -195,13 +186,11 @@ final class ClusterRoutes {
                                                 Query.of(request).isSet(Parameter.EMPTY)));
         routes.post(Routes.PG_RECOVERY, Permission.ADMINISTER)
                 .named("recoverGroup", "Recover a group that has lost its majority")
-                .body(RecoverRequest.class)
                 .destroys()
+                .body(RecoverRequest.class)
                 .answers(
                         RecoveryView.class,
-                        (admin, request) ->
-                                admin.recoveryAdmin()
-                                        .recover(pg(request), body(request, RecoverRequest.class)));
+                        (admin, request, body) -> admin.recoveryAdmin().recover(pg(request), body));
         routes.delete(Routes.PG_RECOVERY, Permission.ADMINISTER)
                 .named("finishGroupRecovery", "Delete what a group was before its recovery")
                 .does((admin, request) -> admin.recoveryAdmin().discard(pg(request)));

@@ -1,6 +1,5 @@
 package io.mirach.server.admin;
 
-import static io.mirach.server.admin.http.HttpMessages.body;
 import static io.mirach.server.admin.http.HttpMessages.nodeName;
 
 import io.mirach.admin.AddDiskRequest;
@@ -39,22 +38,15 @@ final class DiskRoutes {
                 .body(AddDiskRequest.class)
                 .answers(
                         DiskView.class,
-                        (admin, request) ->
-                                admin.diskAdmin()
-                                        .add(
-                                                nodeName(request),
-                                                body(request, AddDiskRequest.class)));
+                        (admin, request, body) -> admin.diskAdmin().add(nodeName(request), body));
         routes.post(Routes.DISK_DUTY, Permission.MAINTAIN)
                 .named("setDiskDuty", "Drain a disk, or stop draining it")
                 .body(DiskDutyRequest.class)
                 .answers(
                         DiskView.class,
-                        (admin, request) ->
+                        (admin, request, body) ->
                                 admin.diskAdmin()
-                                        .setDuty(
-                                                nodeName(request),
-                                                request.pathParam("id"),
-                                                body(request, DiskDutyRequest.class)));
+                                        .setDuty(nodeName(request), request.pathParam("id"), body));
         routes.delete(Routes.DISK, Permission.ADMINISTER)
                 .named("removeDisk", "Remove a disk that is empty")
                 .does(
@@ -67,9 +59,7 @@ final class DiskRoutes {
                 .body(AddDiskRequest.class)
                 .answersHere(
                         DataDir.class,
-                        (node, request) ->
-                                node.control()
-                                        .prepareDir(body(request, AddDiskRequest.class).path()));
+                        (node, request, body) -> node.control().prepareDir(body.path()));
     }
 
     private static List<DiskView> sorted(List<DiskView> disks) {

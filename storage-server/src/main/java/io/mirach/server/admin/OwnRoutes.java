@@ -1,7 +1,5 @@
 package io.mirach.server.admin;
 
-import static io.mirach.server.admin.http.HttpMessages.body;
-
 import io.javalin.http.Context;
 import io.mirach.admin.ClusterView;
 import io.mirach.admin.InitRequest;
@@ -45,15 +43,12 @@ final class OwnRoutes {
                 .named("initNode", "Make this node a member of an open cluster")
                 .body(NodeInitRequest.class)
                 .answersHere(
-                        NodeView.class,
-                        (node, request) ->
-                                node.control().initialise(body(request, NodeInitRequest.class)));
+                        NodeView.class, (node, request, body) -> node.control().initialise(body));
         routes.post(Routes.CLUSTER_INIT, Permission.ADMINISTER)
                 .named("initCluster", "Form an open cluster of new nodes")
                 .body(InitRequest.class)
                 .answersHere(
-                        ClusterView.class,
-                        (node, request) -> node.formation().form(body(request, InitRequest.class)));
+                        ClusterView.class, (node, request, body) -> node.formation().form(body));
         routes.get(Routes.CLUSTER, Permission.LOCATE)
                 .named("getCluster", "Show the cluster as this node knows it")
                 .answersHere(ClusterView.class, (node, request) -> cluster(node, request));

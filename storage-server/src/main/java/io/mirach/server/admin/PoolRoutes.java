@@ -1,7 +1,5 @@
 package io.mirach.server.admin;
 
-import static io.mirach.server.admin.http.HttpMessages.body;
-
 import io.mirach.admin.pool.CreatePoolRequest;
 import io.mirach.admin.pool.LevellingRequest;
 import io.mirach.admin.pool.LevellingView;
@@ -26,10 +24,7 @@ final class PoolRoutes {
         routes.post(PoolClient.POOLS, Permission.ADMINISTER)
                 .named("createPool", "Create a pool")
                 .body(CreatePoolRequest.class)
-                .answers(
-                        PoolView.class,
-                        (admin, request) ->
-                                admin.poolAdmin().create(body(request, CreatePoolRequest.class)));
+                .answers(PoolView.class, (admin, request, body) -> admin.poolAdmin().create(body));
         routes.get(PoolClient.POOL, Permission.SEE_VOLUMES)
                 .named("getPool", "Show a pool")
                 .answers(
@@ -40,11 +35,8 @@ final class PoolRoutes {
                 .body(PoolSettings.class)
                 .answers(
                         PoolView.class,
-                        (admin, request) ->
-                                admin.poolAdmin()
-                                        .set(
-                                                request.pathParam("name"),
-                                                body(request, PoolSettings.class)));
+                        (admin, request, body) ->
+                                admin.poolAdmin().set(request.pathParam("name"), body));
         routes.get(PoolClient.LEVELLING, Permission.OBSERVE)
                 .named("getLevelling", "Show the moves that level the disks")
                 .answers(LevellingView.class, (admin, request) -> admin.poolAdmin().levelling());
@@ -53,8 +45,6 @@ final class PoolRoutes {
                 .body(LevellingRequest.class)
                 .answers(
                         LevellingView.class,
-                        (admin, request) ->
-                                admin.poolAdmin()
-                                        .setLevelling(body(request, LevellingRequest.class)));
+                        (admin, request, body) -> admin.poolAdmin().setLevelling(body));
     }
 }

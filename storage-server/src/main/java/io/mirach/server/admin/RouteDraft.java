@@ -13,6 +13,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiFunction;
 import java.util.stream.Stream;
 
 /**
@@ -42,6 +43,7 @@ final class RouteDraft {
     private Optional<Class<?>> body = Optional.empty();
     private boolean repeatable;
     private boolean destroys;
+    private Order<ThisNode> first = (node, request) -> {};
 
     RouteDraft(ApiRoutes routes, HandlerType method, String path, Permission permission) {
         this.routes = routes;
@@ -77,9 +79,29 @@ final class RouteDraft {
         return takes(Parameter.LIMIT, Parameter.AFTER);
     }
 
-    RouteDraft body(Class<?> type) {
-        body = Optional.of(type);
+    /** A check by the node that is asked, before the meta leader gets the request. */
+    RouteDraft first(Order<ThisNode> check) {
+        first = check;
         return this;
+    }
+
+    <B> BodyDraft<B> body(Class<B> type) {
+        return body(type, HttpMessages::body);
+    }
+
+    /** See {@link HttpMessages#optionalBody}. */
+    <B> BodyDraft<B> optionalBody(Class<B> type) {
+        return body(type, HttpMessages::optionalBody);
+    }
+
+    /** See {@link HttpMessages#strangersBody}. */
+    <B> BodyDraft<B> strangersBody(Class<B> type) {
+        return body(type, HttpMessages::strangersBody);
+    }
+
+    private <B> BodyDraft<B> body(Class<B> type, BiFunction<Context, Class<B>, B> reader) {
+        body = Optional.of(type);
+        return new BodyDraft<>(this, request -> reader.apply(request, type));
     }
 
     /** It heeds an Idempotency-Key. */
@@ -159,7 +181,12 @@ final class RouteDraft {
     }
 
     private void onLeader(Output output, Order<ClusterAdmin> handler) {
-        add(output, (node, request) -> node.onLeader(request, handler));
+        add(
+                output,
+                (node, request) -> {
+                    first.carryOut(node, request);
+                    node.onLeader(request, handler);
+                });
     }
 
     private void add(Output output, Order<ThisNode> handler) {

@@ -13,7 +13,6 @@ import io.mirach.protocol.MirachException;
 import io.mirach.server.admin.console.LoginLinks;
 import io.mirach.server.admin.console.Sessions;
 import io.mirach.server.admin.http.ApiCallers;
-import io.mirach.server.admin.http.HttpMessages;
 import io.mirach.server.admin.http.LeaderForwarding;
 import java.io.IOException;
 import java.util.Optional;
@@ -34,7 +33,7 @@ final class SessionRoutes {
                         "The answer sets a cookie. It ends with the token, and counts only with the header `"
                                 + Sessions.HEADER
                                 + "`.")
-                .body(SessionRequest.class)
+                .strangersBody(SessionRequest.class)
                 .answersOrPassesOn(SessionView.class, SessionRoutes::logIn);
         routes.delete(Routes.SESSION, Permission.PUBLIC)
                 .named("deleteSession", "Log a browser out")
@@ -57,8 +56,8 @@ final class SessionRoutes {
         return new LoginLinkView(code, LoginLinks.LIFE.toMillis());
     }
 
-    private static Optional<SessionView> logIn(ThisNode node, Context request) {
-        SessionRequest login = HttpMessages.strangersBody(request, SessionRequest.class);
+    private static Optional<SessionView> logIn(
+            ThisNode node, Context request, SessionRequest login) {
         ApiCallers.requirePrivacy(request);
         Optional<NodeSummary> maker = login.code().flatMap(code -> otherMaker(node, code));
         if (maker.isPresent() && request.header(LeaderForwarding.HOP_HEADER) == null) {

@@ -1,6 +1,5 @@
 package io.mirach.server.admin;
 
-import static io.mirach.server.admin.http.HttpMessages.body;
 import static io.mirach.server.admin.http.HttpMessages.volumeName;
 
 import io.javalin.http.Context;
@@ -46,14 +45,9 @@ final class SnapshotRoutes {
         routes.post(Routes.SNAPSHOTS, Permission.CHANGE_VOLUMES)
                 .named("createSnapshotSet", "Take snapshots of up to 128 volumes at one instant")
                 .body(CreateSnapshotSetRequest.class)
-                .repeatable()
-                .lists(
+                .listsOnce(
                         SnapshotView.class,
-                        (admin, request) -> {
-                            var body = body(request, CreateSnapshotSetRequest.class);
-                            return admin.snapshotAdmin()
-                                    .createSet(body, IdempotencyKey.of(request, body));
-                        });
+                        (admin, request, body, key) -> admin.snapshotAdmin().createSet(body, key));
         routes.get(Routes.VOLUME_SNAPSHOTS, Permission.SEE_VOLUMES)
                 .named("listVolumeSnapshots", "List the snapshots of a volume")
                 .paged()
@@ -72,17 +66,10 @@ final class SnapshotRoutes {
         routes.post(Routes.VOLUME_SNAPSHOTS, Permission.CHANGE_VOLUMES)
                 .named("createSnapshot", "Take a snapshot")
                 .body(CreateSnapshotRequest.class)
-                .repeatable()
-                .answers(
+                .answersOnce(
                         SnapshotView.class,
-                        (admin, request) -> {
-                            var body = body(request, CreateSnapshotRequest.class);
-                            return admin.snapshotAdmin()
-                                    .create(
-                                            NamedVolume.of(request),
-                                            body,
-                                            IdempotencyKey.of(request, body));
-                        });
+                        (admin, request, body, key) ->
+                                admin.snapshotAdmin().create(NamedVolume.of(request), body, key));
         routes.get(Routes.SNAPSHOT_CHANGES, Permission.SEE_VOLUMES)
                 .named("getSnapshotChanges", "List the ranges that changed since a snapshot")
                 .takes(Parameter.TO, Parameter.OFFSET)
@@ -103,12 +90,10 @@ final class SnapshotRoutes {
                 .body(RecordDigestRequest.class)
                 .answers(
                         SnapshotView.class,
-                        (admin, request) ->
+                        (admin, request, body) ->
                                 admin.snapshotAdmin()
                                         .recordDigest(
-                                                snapshotName(request),
-                                                IfMatch.of(request),
-                                                body(request, RecordDigestRequest.class)));
+                                                snapshotName(request), IfMatch.of(request), body));
         routes.delete(Routes.SNAPSHOT, Permission.CHANGE_VOLUMES)
                 .named("deleteSnapshot", "Delete a snapshot")
                 .takes(Parameter.DEFERRED)
@@ -126,44 +111,31 @@ final class SnapshotRoutes {
                 .body(ProtectSnapshotRequest.class)
                 .answers(
                         SnapshotView.class,
-                        (admin, request) ->
+                        (admin, request, body) ->
                                 admin.snapshotAdmin()
-                                        .protect(
-                                                snapshotName(request),
-                                                IfMatch.of(request),
-                                                body(request, ProtectSnapshotRequest.class)));
+                                        .protect(snapshotName(request), IfMatch.of(request), body));
         routes.post(Routes.SNAPSHOT_ROLLBACK, Permission.CHANGE_VOLUMES)
                 .named("rollBackVolume", "Roll a volume back to a snapshot")
                 .takes(Parameter.REVISION)
-                .body(RollbackRequest.class)
                 .destroys()
-                .repeatable()
-                .answers(
+                .body(RollbackRequest.class)
+                .answersOnce(
                         VolumeView.class,
-                        (admin, request) -> {
-                            var body = body(request, RollbackRequest.class);
-                            return admin.snapshotAdmin()
-                                    .rollBack(
-                                            snapshotName(request),
-                                            IfMatch.of(request),
-                                            body,
-                                            Query.of(request).text(Parameter.REVISION),
-                                            IdempotencyKey.of(request, body));
-                        });
+                        (admin, request, body, key) ->
+                                admin.snapshotAdmin()
+                                        .rollBack(
+                                                snapshotName(request),
+                                                IfMatch.of(request),
+                                                body,
+                                                Query.of(request).text(Parameter.REVISION),
+                                                key));
         routes.post(Routes.VOLUME_CLONES, Permission.CHANGE_VOLUMES)
                 .named("cloneVolume", "Clone a volume or one of its snapshots")
                 .body(CloneRequest.class)
-                .repeatable()
-                .answers(
+                .answersOnce(
                         VolumeView.class,
-                        (admin, request) -> {
-                            var body = body(request, CloneRequest.class);
-                            return admin.cloneAdmin()
-                                    .create(
-                                            NamedVolume.of(request),
-                                            body,
-                                            IdempotencyKey.of(request, body));
-                        });
+                        (admin, request, body, key) ->
+                                admin.cloneAdmin().create(NamedVolume.of(request), body, key));
         routes.post(Routes.VOLUME_FLATTEN, Permission.CHANGE_VOLUMES)
                 .named("flattenVolume", "Make a clone independent of its parent")
                 .answers(

@@ -1,6 +1,5 @@
 package io.mirach.server.admin;
 
-import static io.mirach.server.admin.http.HttpMessages.body;
 import static io.mirach.server.admin.http.HttpMessages.volumeName;
 
 import io.javalin.http.Context;
@@ -27,7 +26,6 @@ import io.mirach.model.trust.Permission;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.admin.http.Exchange;
-import io.mirach.server.admin.http.HttpMessages;
 import io.mirach.server.admin.http.IdempotencyKey;
 import io.mirach.server.admin.http.Paging;
 import io.mirach.server.admin.http.Parameter;
@@ -73,43 +71,31 @@ final class VolumeRoutes {
         routes.post(Routes.VOLUMES, Permission.CHANGE_VOLUMES)
                 .named("createVolume", "Create a thin volume")
                 .body(CreateVolumeRequest.class)
-                .repeatable()
-                .answers(
+                .answersOnce(
                         VolumeView.class,
-                        (admin, request) -> {
-                            var body = body(request, CreateVolumeRequest.class);
-                            return admin.volumeAdmin()
-                                    .create(body, IdempotencyKey.of(request, body));
-                        });
+                        (admin, request, body, key) -> admin.volumeAdmin().create(body, key));
         routes.post(Routes.VOLUME_SETTINGS, Permission.CHANGE_VOLUMES)
                 .named("changeVolumeSettings", "Change a volume's limits, labels or reads")
                 .details("`limits` also needs the permission `LIMIT`.")
                 .body(VolumeSettings.class)
                 .answers(
                         VolumeView.class,
-                        (admin, request) ->
-                                admin.volumeAdmin()
-                                        .change(
-                                                NamedVolume.of(request),
-                                                body(request, VolumeSettings.class)));
+                        (admin, request, body) ->
+                                admin.volumeAdmin().change(NamedVolume.of(request), body));
         routes.post(Routes.VOLUME_SCHEDULE, Permission.CHANGE_VOLUMES)
                 .named("setVolumeSchedule", "Set or end a volume's schedule of snapshots")
-                .body(ScheduleRequest.class)
                 .destroys()
+                .body(ScheduleRequest.class)
                 .answers(
                         VolumeView.class,
-                        (admin, request) ->
-                                admin.volumeAdmin()
-                                        .schedule(
-                                                NamedVolume.of(request),
-                                                body(request, ScheduleRequest.class)));
+                        (admin, request, body) ->
+                                admin.volumeAdmin().schedule(NamedVolume.of(request), body));
         routes.post(Routes.VOLUME_SIZE, Permission.CHANGE_VOLUMES)
                 .named("resizeVolume", "Resize a volume")
                 .body(ResizeRequest.class)
                 .answers(
                         VolumeView.class,
-                        (admin, request) -> {
-                            var body = body(request, ResizeRequest.class);
+                        (admin, request, body) -> {
                             if (body.shrink()) {
                                 Query.of(request).requireUnderstood();
                             }
@@ -118,17 +104,10 @@ final class VolumeRoutes {
         routes.post(Routes.VOLUME_RENAME, Permission.CHANGE_VOLUMES)
                 .named("renameVolume", "Rename a volume")
                 .body(RenameRequest.class)
-                .repeatable()
-                .answers(
+                .answersOnce(
                         VolumeView.class,
-                        (admin, request) -> {
-                            var body = body(request, RenameRequest.class);
-                            return admin.volumeAdmin()
-                                    .rename(
-                                            NamedVolume.of(request),
-                                            body,
-                                            IdempotencyKey.of(request, body));
-                        });
+                        (admin, request, body, key) ->
+                                admin.volumeAdmin().rename(NamedVolume.of(request), body, key));
         routes.delete(Routes.VOLUME, Permission.CHANGE_VOLUMES)
                 .named("deleteVolume", "Move a volume to the trash, or delete it for good")
                 .takes(Parameter.NOW, Permission.PURGE)
@@ -186,15 +165,14 @@ final class VolumeRoutes {
         routes.post(Routes.VOLUME_EXPORT, Permission.CHANGE_VOLUMES)
                 .named("exportVolume", "Have a gateway offer a volume over NBD")
                 .takes(Parameter.WAIT)
-                .body(ExportRequest.class)
+                .optionalBody(ExportRequest.class)
                 .answers(
                         ExportView.class,
-                        (admin, request) ->
+                        (admin, request, body) ->
                                 admin.accessAdmin()
                                         .export(
                                                 NamedVolume.of(request),
-                                                HttpMessages.optionalBody(
-                                                        request, ExportRequest.class),
+                                                body,
                                                 Query.of(request).patience()));
         routes.delete(Routes.VOLUME_EXPORT, Permission.CHANGE_VOLUMES)
                 .named("unexportVolume", "Have a gateway stop offering a volume")
@@ -206,12 +184,9 @@ final class VolumeRoutes {
                 .named("detachVolume", "Revoke an attachment, and fence its holder")
                 .body(DetachRequest.class)
                 .does(
-                        (admin, request) -> {
+                        (admin, request, body) -> {
                             Exchange.endWithCaller();
-                            admin.accessAdmin()
-                                    .detach(
-                                            NamedVolume.of(request),
-                                            body(request, DetachRequest.class));
+                            admin.accessAdmin().detach(NamedVolume.of(request), body);
                         });
     }
 
@@ -242,19 +217,16 @@ final class VolumeRoutes {
                 .named("orderHost", "Have gateways offer a volume to a host over NVMe/TCP")
                 .takes(Parameter.WAIT, Parameter.REVISION)
                 .body(HostOrderRequest.class)
-                .repeatable()
-                .answers(
+                .answersOnce(
                         HostOrderView.class,
-                        (admin, request) -> {
-                            var body = body(request, HostOrderRequest.class);
-                            return admin.hostAdmin()
-                                    .order(
-                                            NamedVolume.of(request),
-                                            body,
-                                            Query.of(request).text(Parameter.REVISION),
-                                            Query.of(request).patience(),
-                                            IdempotencyKey.of(request, body));
-                        });
+                        (admin, request, body, key) ->
+                                admin.hostAdmin()
+                                        .order(
+                                                NamedVolume.of(request),
+                                                body,
+                                                Query.of(request).text(Parameter.REVISION),
+                                                Query.of(request).patience(),
+                                                key));
         routes.delete(Routes.VOLUME_HOST, Permission.CHANGE_VOLUMES)
                 .named("withdrawHost", "Withdraw a host's order, and fence it")
                 .details("It needs no live gateway, and also succeeds if the host has no order.")
@@ -287,11 +259,8 @@ final class VolumeRoutes {
                 .body(Project.QuotaChange.class)
                 .answers(
                         ProjectView.class,
-                        (admin, request) ->
-                                admin.projectAdmin()
-                                        .set(
-                                                volumeName(request),
-                                                body(request, Project.QuotaChange.class)));
+                        (admin, request, body) ->
+                                admin.projectAdmin().set(volumeName(request), body));
         routes.delete(Routes.PROJECT, Permission.ADMINISTER)
                 .named("deleteProject", "Delete a project")
                 .details("Its volumes stay.")
@@ -310,11 +279,8 @@ final class VolumeRoutes {
                 .body(RestoreRequest.class)
                 .answers(
                         VolumeView.class,
-                        (admin, request) ->
-                                admin.trashAdmin()
-                                        .restore(
-                                                NamedVolume.of(request),
-                                                body(request, RestoreRequest.class)));
+                        (admin, request, body) ->
+                                admin.trashAdmin().restore(NamedVolume.of(request), body));
         routes.delete(Routes.TRASH, Permission.PURGE)
                 .named("emptyTrash", "Delete all volumes in the trash for good")
                 .does(

@@ -31,11 +31,11 @@ public final class AccessClient {
     }
 
     public FoundingView found(FoundRequest request) {
-        return calls.one(AdminCall.post(Routes.CLUSTER_FOUND, request), FoundingView.class);
+        return calls.one(AccessCalls.found(request), FoundingView.class);
     }
 
     public FoundingView joinNode(NodeJoinRequest request) {
-        return calls.one(AdminCall.post(Routes.NODE_JOIN, request), FoundingView.class);
+        return calls.one(AccessCalls.joinNode(request), FoundingView.class);
     }
 
     public JoinView join(JoinRequest request) {
@@ -55,26 +55,23 @@ public final class AccessClient {
     }
 
     public SecurityView secure() {
-        return calls.one(
-                AdminCall.post(Routes.CLUSTER_SECURE, ForceRequest.of(false)), SecurityView.class);
+        return calls.one(AccessCalls.secure(), SecurityView.class);
     }
 
     public SecurityView close(boolean force) {
-        return calls.one(
-                AdminCall.post(Routes.CLUSTER_CLOSE, ForceRequest.of(force)), SecurityView.class);
+        return calls.one(AccessCalls.close(force), SecurityView.class);
     }
 
     public SecurityView reopen() {
-        return calls.one(
-                AdminCall.post(Routes.CLUSTER_REOPEN, ForceRequest.of(false)), SecurityView.class);
+        return calls.one(AccessCalls.reopen(), SecurityView.class);
     }
 
     public CodeView invite(GrantRequest request) {
-        return calls.one(AdminCall.post(Routes.CODES, request), CodeView.class);
+        return calls.one(AccessCalls.invite(request), CodeView.class);
     }
 
     public TokenView createToken(GrantRequest request) {
-        return calls.one(AdminCall.post(Routes.TOKENS, request), TokenView.class);
+        return calls.one(AccessCalls.createToken(request), TokenView.class);
     }
 
     public ClientView certifyClient(ClientRequest request) {
@@ -89,7 +86,7 @@ public final class AccessClient {
      * @param kind node, gateway, client, user, or id
      */
     public void revoke(String kind, String name, boolean force) {
-        calls.call(AdminCall.delete(Routes.revocation(kind, name, force)));
+        calls.call(AccessCalls.revoke(kind, name, force));
     }
 
     /** Revokes the token that this client calls with. */
@@ -131,7 +128,7 @@ public final class AccessClient {
     }
 
     public AuthorityView rotate(RotateRequest request) {
-        return calls.one(AdminCall.post(Routes.CA, request), AuthorityView.class);
+        return calls.one(AccessCalls.rotate(request), AuthorityView.class);
     }
 
     /** The oldest first; each page is fetched when the stream comes to it. */

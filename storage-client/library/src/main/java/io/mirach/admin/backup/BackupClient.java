@@ -23,12 +23,12 @@ public final class BackupClient {
     }
 
     public BackupStore addStore(AddStoreRequest request) {
-        return calls.one(AdminCall.repeatablePost(BackupPaths.STORES, request), BackupStore.class);
+        return calls.one(BackupCalls.addStore(request), BackupStore.class);
     }
 
     /** Forgets it and its chains, and deletes nothing there. */
     public void removeStore(String store) {
-        calls.call(AdminCall.delete(filled(BackupPaths.STORE, store)));
+        calls.call(BackupCalls.removeStore(store));
     }
 
     public List<StoredChainView> storedChains(String store) {
@@ -40,13 +40,12 @@ public final class BackupClient {
     }
 
     public List<ChainView> schedule(BackupScheduleRequest request) {
-        return List.of(
-                calls.one(AdminCall.post(BackupPaths.SCHEDULES, request), ChainView[].class));
+        return List.of(calls.one(BackupCalls.schedule(request), ChainView[].class));
     }
 
     /** Ends a chain; its backups stay. */
     public void unschedule(UUID chain) {
-        calls.call(AdminCall.delete(filled(BackupPaths.CHAIN_SCHEDULE, chain)));
+        calls.call(BackupCalls.unschedule(chain));
     }
 
     public List<ChainView> chains() {
@@ -59,7 +58,7 @@ public final class BackupClient {
 
     /** Of one that has ended. */
     public void removeChain(UUID chain) {
-        calls.call(AdminCall.delete(filled(BackupPaths.CHAIN, chain)));
+        calls.call(BackupCalls.removeChain(chain));
     }
 
     /** The oldest first. */
@@ -69,23 +68,21 @@ public final class BackupClient {
 
     /** Orders one of the chain's schedule. It gets a number above the answer's last one. */
     public ChainView backUp(UUID chain) {
-        return calls.one(AdminCall.post(filled(BackupPaths.BACKUPS, chain)), ChainView.class);
+        return calls.one(BackupCalls.backUp(chain), ChainView.class);
     }
 
     public void remove(BackupId backup) {
-        calls.call(AdminCall.delete(filled(BackupPaths.BACKUP, backup.chain(), backup.number())));
+        calls.call(BackupCalls.remove(backup));
     }
 
     /** It is done when the backup has another time of verification. */
     public ChainView verify(BackupId backup) {
-        return calls.one(
-                AdminCall.post(filled(BackupPaths.VERIFY, backup.chain(), backup.number())),
-                ChainView.class);
+        return calls.one(BackupCalls.verify(backup), ChainView.class);
     }
 
     /** It is done when the chain has no upkeep. */
     public ChainView sweep(UUID chain) {
-        return calls.one(AdminCall.post(filled(BackupPaths.SWEEP, chain)), ChainView.class);
+        return calls.one(BackupCalls.sweep(chain), ChainView.class);
     }
 
     public BackupSummaryView summary() {
@@ -97,7 +94,7 @@ public final class BackupClient {
     }
 
     public RestoreView restore(BackupRestoreRequest request) {
-        return calls.one(AdminCall.post(BackupPaths.RESTORES, request), RestoreView.class);
+        return calls.one(BackupCalls.restore(request), RestoreView.class);
     }
 
     public RestoreView restore(long id) {
@@ -110,11 +107,11 @@ public final class BackupClient {
 
     /** Deletes its volume, unless it is done. */
     public void cancelRestore(long id) {
-        calls.call(AdminCall.delete(filled(BackupPaths.RESTORE, id)));
+        calls.call(BackupCalls.cancelRestore(id));
     }
 
     public StandbyView createStandby(StandbyRequest request) {
-        return calls.one(AdminCall.post(BackupPaths.STANDBYS, request), StandbyView.class);
+        return calls.one(BackupCalls.createStandby(request), StandbyView.class);
     }
 
     public List<StandbyView> standbys() {
@@ -122,25 +119,23 @@ public final class BackupClient {
     }
 
     public PromotionView promote(long standby, PromoteRequest request) {
-        return calls.one(
-                AdminCall.post(filled(BackupPaths.PROMOTE, standby), request), PromotionView.class);
+        return calls.one(BackupCalls.promote(standby, request), PromotionView.class);
     }
 
     /**
      * Its volumes become ordinary ones without backups. Those that hold nothing whole are deleted.
      */
     public void stopStandby(long standby) {
-        calls.call(AdminCall.delete(filled(BackupPaths.STANDBY, standby)));
+        calls.call(BackupCalls.stopStandby(standby));
     }
 
     /** With the other volumes of its schedules. It is done when no chain is backing up. */
     public List<ChainView> demote(String volume) {
-        return List.of(
-                calls.one(AdminCall.post(filled(BackupPaths.DEMOTION, volume)), ChainView[].class));
+        return List.of(calls.one(BackupCalls.demote(volume), ChainView[].class));
     }
 
     public void undoDemotion(String volume) {
-        calls.call(AdminCall.delete(filled(BackupPaths.DEMOTION, volume)));
+        calls.call(BackupCalls.undoDemotion(volume));
     }
 
     public List<KeyView> keys() {
@@ -148,20 +143,18 @@ public final class BackupClient {
     }
 
     public KeyView addKey(AddKeyRequest request) {
-        return calls.one(AdminCall.repeatablePost(BackupPaths.KEYS, request), KeyView.class);
+        return calls.one(BackupCalls.addKey(request), KeyView.class);
     }
 
     public KeyView checkKey(String key, KeyCheckRequest request) {
-        return calls.one(
-                AdminCall.repeatablePost(filled(BackupPaths.KEY_CHECK, key), request),
-                KeyView.class);
+        return calls.one(BackupCalls.checkKey(key, request), KeyView.class);
     }
 
     /**
      * The key has a new version. Once that is checked, the keys of its chains are wrapped again.
      */
     public KeyView rotateKey(String key) {
-        return calls.one(AdminCall.post(filled(BackupPaths.KEY_ROTATE, key)), KeyView.class);
+        return calls.one(BackupCalls.rotateKey(key), KeyView.class);
     }
 
     public List<ErasureView> erasures() {
@@ -169,8 +162,7 @@ public final class BackupClient {
     }
 
     public ErasureView orderErasure(ErasureRequest request) {
-        return calls.one(
-                AdminCall.repeatablePost(BackupPaths.ERASURES, request), ErasureView.class);
+        return calls.one(BackupCalls.orderErasure(request), ErasureView.class);
     }
 
     public ErasureCertificateView certify(long erasure, DestroyedKeysRequest request) {

@@ -34,11 +34,11 @@ public final class PoolClient {
 
     /** Returns once it takes volumes, or after a while. It may be repeated. */
     public PoolView create(CreatePoolRequest request) {
-        return calls.one(AdminCall.post(POOLS, request), PoolView.class);
+        return calls.one(PoolCalls.create(request), PoolView.class);
     }
 
     public PoolView set(String name, PoolSettings settings) {
-        return calls.one(AdminCall.post(path(name), settings), PoolView.class);
+        return calls.one(PoolCalls.set(name, settings), PoolView.class);
     }
 
     public LevellingView levelling() {
@@ -46,11 +46,10 @@ public final class PoolClient {
     }
 
     public LevellingView setLevelling(Layout.Levelling state) {
-        return calls.one(
-                AdminCall.post(LEVELLING, new LevellingRequest(state)), LevellingView.class);
+        return calls.one(PoolCalls.setLevelling(state), LevellingView.class);
     }
 
-    private static String path(String name) {
+    static String path(String name) {
         if (!VolumeName.isValid(name)) {
             throw new MirachException(
                             ErrorCode.INVALID_ARGUMENT, "'" + name + "' is not a pool name")

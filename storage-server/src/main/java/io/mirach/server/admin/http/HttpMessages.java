@@ -11,7 +11,6 @@ import io.mirach.protocol.MirachException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -86,9 +85,6 @@ public final class HttpMessages {
     }
 
     public static <T> T body(Context request, Class<T> type) {
-        if (!Exchange.current().route().input().body().equals(Optional.of(type))) {
-            throw new IllegalStateException("the route does not declare " + type);
-        }
         return RequestBody.read(Exchange.current().body(), type);
     }
 
