@@ -1,8 +1,8 @@
 package io.mirach.server;
 
 import io.mirach.raft.RaftHost;
-import io.mirach.server.node.NodeConfig;
 import io.mirach.server.node.NodeProcess;
+import io.mirach.server.node.config.NodeConfig;
 import java.io.IOException;
 
 /** A storage node in this process: the one door to all that a node is made of. */

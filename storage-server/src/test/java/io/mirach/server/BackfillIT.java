@@ -7,7 +7,7 @@ import io.mirach.admin.CreateVolumeRequest;
 import io.mirach.admin.PgView;
 import io.mirach.client.AttachedVolume;
 import io.mirach.model.Attachment;
-import io.mirach.server.node.NodeConfig;
+import io.mirach.server.node.config.NodeConfig;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;

@@ -15,7 +15,7 @@ import io.mirach.admin.VerificationView;
 import io.mirach.client.AttachedVolume;
 import io.mirach.model.Attachment;
 import io.mirach.model.Block;
-import io.mirach.server.node.NodeConfig;
+import io.mirach.server.node.config.NodeConfig;
 import io.netty.buffer.Unpooled;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -18,7 +18,7 @@ import io.mirach.model.IoLimitsChange;
 import io.mirach.model.Volume;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
-import io.mirach.server.node.NodeConfig;
+import io.mirach.server.node.config.NodeConfig;
 import io.mirach.server.store.ChunkStores;
 import io.mirach.server.store.StoreMemory;
 import io.netty.buffer.ByteBuf;

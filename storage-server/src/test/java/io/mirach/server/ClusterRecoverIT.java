@@ -32,7 +32,7 @@ import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.raft.ratis.disk.ReplicaFiles;
-import io.mirach.server.node.SecurityConfig;
+import io.mirach.server.node.config.SecurityConfig;
 import io.mirach.server.store.ChunkStores;
 import io.mirach.server.store.StoreMemory;
 import io.netty.buffer.ByteBuf;

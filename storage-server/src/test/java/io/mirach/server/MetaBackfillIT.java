@@ -10,7 +10,7 @@ import io.mirach.admin.PgView;
 import io.mirach.admin.VolumeView;
 import io.mirach.protocol.Opcode;
 import io.mirach.server.metadata.VolumeCommand;
-import io.mirach.server.node.NodeConfig;
+import io.mirach.server.node.config.NodeConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

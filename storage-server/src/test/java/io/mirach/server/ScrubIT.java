@@ -12,7 +12,7 @@ import io.mirach.client.OpenSnapshot;
 import io.mirach.client.VolumeIo;
 import io.mirach.model.Attachment;
 import io.mirach.model.SnapshotName;
-import io.mirach.server.node.NodeConfig;
+import io.mirach.server.node.config.NodeConfig;
 import io.mirach.server.store.StoreTampering;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;

@@ -14,7 +14,7 @@ import io.mirach.client.AttachedVolume;
 import io.mirach.model.Attachment;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
-import io.mirach.server.node.NodeConfig;
+import io.mirach.server.node.config.NodeConfig;
 import io.mirach.server.store.StoreConfig;
 import io.mirach.server.store.StoreTampering;
 import io.netty.buffer.Unpooled;

@@ -13,6 +13,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import com.tngtech.archunit.library.dependencies.Slice;
 import io.mirach.cli.CommandProvider;
 import io.mirach.cli.ExitCode;
 import java.util.stream.Stream;
@@ -164,9 +165,14 @@ class ArchitectureTest {
                     .should()
                     .dependOnClassesThat(resideInAPackage("com.sun.jna.."));
 
+    @ArchTest static final ArchRule serverHasNoCycles = hasNoCycles("server");
+
+    /** Here a package counts as one with those below it. */
     @ArchTest
-    static final ArchRule storeHasNoCycles =
-            slices().matching("io.mirach.server.store.(*)..").should().beFreeOfCycles();
+    static final ArchRule partsOfTheServerHaveNoCycles =
+            slices().matching("io.mirach.server.(*)..").should().beFreeOfCycles();
+
+    @ArchTest static final ArchRule raftHasNoCycles = hasNoCycles("raft");
 
     @ArchTest static final ArchRule storeFailure = partKnowsOnly(STORE, "failure");
     @ArchTest static final ArchRule storeFormat = partKnowsOnly(STORE, "format", "failure");
@@ -260,6 +266,16 @@ class ArchitectureTest {
     @ArchTest static final ArchRule csiRpc = partKnowsOnly(CSI, "rpc", "wire");
     @ArchTest static final ArchRule csiController = partKnowsOnly(CSI, "controller", "rpc", "wire");
     @ArchTest static final ArchRule csiNode = partKnowsOnly(CSI, "node", "rpc", "wire");
+
+    /** No cycle among a package and all those below it. */
+    private static ArchRule hasNoCycles(String name) {
+        return slices().matching("io.mirach.(**)")
+                .that(
+                        DescribedPredicate.<Slice>describe(
+                                "are in " + name, slice -> slice.getNamePart(1).startsWith(name)))
+                .should()
+                .beFreeOfCycles();
+    }
 
     /**
      * Of a package's parts, one may know itself and the named ones, but neither the others nor what

@@ -3,6 +3,7 @@ package io.mirach.raft.ratis;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.RaftGroupMembers;
 import io.mirach.raft.RaftHostConfig;
+import io.mirach.raft.ratis.lease.LeaseKeeper;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Executor;

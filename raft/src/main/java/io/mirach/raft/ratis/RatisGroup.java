@@ -13,6 +13,7 @@ import io.mirach.raft.StateDamagedException;
 import io.mirach.raft.ratis.disk.AppliedMark;
 import io.mirach.raft.ratis.disk.EntryCache;
 import io.mirach.raft.ratis.disk.Rebirth;
+import io.mirach.raft.ratis.lease.LeaseSubject;
 import io.mirach.raft.ratis.peer.PeerAppender;
 import io.mirach.raft.ratis.peer.PeerTransportFactory;
 import io.netty.buffer.ByteBuf;

@@ -12,6 +12,8 @@ import io.mirach.raft.ReplicatedLog;
 import io.mirach.raft.Salvage;
 import io.mirach.raft.ratis.disk.AbandonedLogs;
 import io.mirach.raft.ratis.disk.ReplicaFiles;
+import io.mirach.raft.ratis.lease.LeaseKeeper;
+import io.mirach.raft.ratis.lease.LeaseTimer;
 import io.mirach.raft.ratis.peer.PeerTransportFactory;
 import io.mirach.raft.ratis.peer.VoteGuard;
 import java.io.IOException;

@@ -188,7 +188,7 @@ final class ReplicaView {
                 || appender.status(peer).lastContactMs() > division.properties().maxRpcTimeoutMs();
     }
 
-    /** See {@link LeaseSubject#configurations}. */
+    /** See {@code LeaseSubject.configurations}. */
     List<Set<UUID>> configurations() {
         RaftConfiguration configuration = division.getRaftConf();
         List<Set<UUID>> configurations = new ArrayList<>(2);

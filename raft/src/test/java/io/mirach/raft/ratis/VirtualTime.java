@@ -1,11 +1,12 @@
 package io.mirach.raft.ratis;
 
+import io.mirach.raft.ratis.lease.LeaseTimer;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.PriorityQueue;
 
 /** Time that moves when a test says so. Tasks of all its clocks run on the test's thread. */
-final class VirtualTime {
+public final class VirtualTime {
     private record Task(long atNanos, long order, Runnable action) {}
 
     private final PriorityQueue<Task> tasks =
@@ -18,16 +19,16 @@ final class VirtualTime {
         return nowNanos;
     }
 
-    void after(long delayNanos, Runnable action) {
+    public void after(long delayNanos, Runnable action) {
         tasks.add(new Task(nowNanos + Math.max(0, delayNanos), order++, action));
     }
 
     /** Runs what is due now. */
-    void settle() {
+    public void settle() {
         advance(Duration.ZERO);
     }
 
-    void advance(Duration duration) {
+    public void advance(Duration duration) {
         long until = nowNanos + duration.toNanos();
         while (!tasks.isEmpty() && tasks.peek().atNanos <= until) {
             Task next = tasks.poll();
@@ -38,17 +39,17 @@ final class VirtualTime {
     }
 
     /** One machine's clocks: its monotonic clock runs {@code rate} times as fast as real time. */
-    final class Clock implements LeaseTimer, Proposer.Worker {
+    public final class Clock implements LeaseTimer, Proposer.Worker {
         private final double rate;
         // Far from zero and soon to overflow: only differences may be used.
         private final long originNanos = Long.MAX_VALUE - Duration.ofMillis(700).toNanos();
         private long wallStepMs;
 
-        Clock(double rate) {
+        public Clock(double rate) {
             this.rate = rate;
         }
 
-        void stepWallClock(long ms) {
+        public void stepWallClock(long ms) {
             wallStepMs += ms;
         }
 

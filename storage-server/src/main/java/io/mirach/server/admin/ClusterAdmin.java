@@ -39,15 +39,16 @@ import io.mirach.server.admin.watch.WatchAdmin;
 import io.mirach.server.backup.Dispatch;
 import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.cluster.BlockQueries;
-import io.mirach.server.cluster.ClusterMap;
 import io.mirach.server.cluster.ClusterService;
-import io.mirach.server.cluster.HeartbeatReply;
 import io.mirach.server.cluster.MetaGroup;
-import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.cluster.StoredBytesSurvey;
+import io.mirach.server.cluster.map.ClusterMap;
+import io.mirach.server.cluster.observation.HeartbeatReply;
+import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.history.Recorder;
 import io.mirach.server.maintenance.Comparisons;
 import io.mirach.server.maintenance.Scrubs;
+import io.mirach.server.telemetry.BackupAges;
 import io.mirach.server.time.ClusterClock;
 import java.util.Map;
 import java.util.Optional;
@@ -141,8 +142,8 @@ public final class ClusterAdmin {
     }
 
     /** As {@link #health}. */
-    public Optional<BackupHealth> backupHealth() {
-        return statusAdmin().backupsIfKnown();
+    public Optional<BackupAges> backupAges() {
+        return statusAdmin().backupsIfKnown().map(BackupHealth::ages);
     }
 
     /** What is in force. */

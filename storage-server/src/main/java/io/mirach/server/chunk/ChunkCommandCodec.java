@@ -51,7 +51,7 @@ import java.util.UUID;
  * identity: u64 volume, u64 epoch, u8 slot, u64 sequence, u64 lowest unacknowledged, u64 head
  * </pre>
  */
-final class ChunkCommandCodec {
+public final class ChunkCommandCodec {
     private static final int VERSION = 1;
     private static final int WRITE = 1;
     private static final int ZERO = 2;
@@ -79,7 +79,7 @@ final class ChunkCommandCodec {
     private ChunkCommandCodec() {}
 
     /** Takes ownership of the request's data: the command holds it uncopied. */
-    static ByteBuf encode(WriteRequest request, ByteBufAllocator allocator) {
+    public static ByteBuf encode(WriteRequest request, ByteBufAllocator allocator) {
         int[] crcs = request.crcs();
         ByteBuf head = allocator.directBuffer(2 + IDENTITY_BYTES + 13 + 4 * crcs.length);
         head.writeByte(VERSION).writeByte(WRITE);
@@ -96,7 +96,7 @@ final class ChunkCommandCodec {
                 .addComponent(true, request.data());
     }
 
-    static ByteBuf encode(ZeroRequest request, ByteBufAllocator allocator) {
+    public static ByteBuf encode(ZeroRequest request, ByteBufAllocator allocator) {
         ByteBuf out = allocator.directBuffer(2 + IDENTITY_BYTES + 12);
         out.writeByte(VERSION).writeByte(ZERO);
         write(out, request.identity());
@@ -104,7 +104,7 @@ final class ChunkCommandCodec {
     }
 
     /** Fails with IllegalArgumentException if the order names a slot that there is not. */
-    static ByteBuf encode(GroupOrder order, ByteBufAllocator allocator) {
+    public static ByteBuf encode(GroupOrder order, ByteBufAllocator allocator) {
         long slotBits = order instanceof GroupOrder.OpenVolume open ? slotBits(open.slots()) : 0;
         ByteBuf out = allocator.directBuffer(64).writeByte(VERSION);
         if (order instanceof GroupOrder.OpenVolume open) {

@@ -113,7 +113,7 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
     }
 
     /** Reports a block that a client's read has met; returns the answer to that read. */
-    MirachException refusal(DamagedBlockException e) {
+    public MirachException refusal(DamagedBlockException e) {
         damageListener.damaged(groupId, e.layer(), e.block(), e.getMessage());
         return new MirachException(
                 damageListener.isLost(groupId, e.layer(), e.block())
@@ -146,8 +146,9 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
         prefetch.appended(commands, tables);
     }
 
-    RecordPrefetch prefetch() {
-        return prefetch;
+    /** From now on, these threads fetch the records that appended entries will need. */
+    public void prefetchOn(Executor readers) {
+        prefetch.use(readers);
     }
 
     @Override
@@ -381,7 +382,7 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
         return store.export();
     }
 
-    GroupTables tables() {
+    public GroupTables tables() {
         return tables;
     }
 
@@ -395,7 +396,7 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
         return coming == null ? tables : coming;
     }
 
-    ChunkStore store() {
+    public ChunkStore store() {
         return store;
     }
 

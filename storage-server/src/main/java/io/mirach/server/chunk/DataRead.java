@@ -12,7 +12,8 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /** Reads blocks; the caller owns the reply's data. */
-record DataRead(ReadTarget target, long firstBlock, int blockCount, ByteBufAllocator allocator)
+public record DataRead(
+        ReadTarget target, long firstBlock, int blockCount, ByteBufAllocator allocator)
         implements TargetRead<ReadReply> {
     @Override
     public Optional<ReadReply> run(ChunkStateMachine machine) {

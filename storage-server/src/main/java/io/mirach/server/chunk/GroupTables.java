@@ -32,7 +32,7 @@ import org.pcollections.TreePMap;
  * Immutable, so that readers check against one state while the next is being made. A question or a
  * change costs what the volumes have that it concerns, however many others there are.
  */
-final class GroupTables {
+public final class GroupTables {
     private final PMap<VolumeId, VolumeState> volumes;
     private final LayerIndexes indexes;
 
@@ -69,7 +69,7 @@ final class GroupTables {
         return tables.withChains(tables.volumes.keySet());
     }
 
-    Optional<VolumeState> volume(VolumeId volume) {
+    public Optional<VolumeState> volume(VolumeId volume) {
         return Optional.ofNullable(volumes.get(volume));
     }
 
@@ -77,7 +77,7 @@ final class GroupTables {
         return volumes.values();
     }
 
-    Optional<LayerRecord> layer(LayerId layer) {
+    public Optional<LayerRecord> layer(LayerId layer) {
         return ownerOf(layer).flatMap(owner -> owner.layers().layer(layer));
     }
 

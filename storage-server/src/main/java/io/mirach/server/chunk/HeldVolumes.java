@@ -31,7 +31,7 @@ public record HeldVolumes(List<Entry> volumes, boolean more) {
      */
     public record Entry(VolumeId volume, long slotBits, HeldVolume held) {}
 
-    static HeldVolumes of(GroupTables tables, long after) {
+    public static HeldVolumes of(GroupTables tables, long after) {
         List<Entry> page = new ArrayList<>();
         int layers = 0;
         for (VolumeState state : tables.volumes()) {

@@ -30,7 +30,7 @@ import java.util.function.LongSupplier;
  * is never moved: if it is the smaller one, both stay, and what it has hidden since is dropped from
  * time to time.
  */
-final class MergePlan {
+public final class MergePlan {
     /** Blocks that one command copies. At 45 us each: what other commands wait for. */
     static final int COPIED_AT_ONCE = 64;
 
@@ -51,7 +51,7 @@ final class MergePlan {
      * @param command empty if it was only looked, and there is more to do
      * @param blocks that the command copies at most
      */
-    record Step(Optional<ByteBuf> command, int blocks) {
+    public record Step(Optional<ByteBuf> command, int blocks) {
         static final Step LOOKED = new Step(Optional.empty(), 0);
     }
 
@@ -77,24 +77,24 @@ final class MergePlan {
     private final LongSupplier nanoTime;
     private final Map<LayerId, Look> looks = new HashMap<>();
 
-    MergePlan(LongSupplier nanoTime) {
+    public MergePlan(LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
     }
 
     /** The layers that there may be something to do for. */
-    List<LayerId> candidates(GroupTables tables) {
+    public List<LayerId> candidates(GroupTables tables) {
         List<LayerId> layers = tables.unsettled();
         looks.keySet().retainAll(Set.copyOf(layers));
         return layers;
     }
 
     /** The tables were not what a step was for: it is to be looked again. */
-    void refused(LayerId layer) {
+    public void refused(LayerId layer) {
         looks.remove(layer);
     }
 
     /** Blocks that are still to be dropped or copied, as far as it was looked. */
-    long waitingBlocks() {
+    public long waitingBlocks() {
         return looks.values().stream()
                 .mapToLong(
                         look ->
@@ -110,7 +110,7 @@ final class MergePlan {
      *
      * @param hasRoom whether blocks may be copied
      */
-    Optional<Step> next(GroupTables tables, ChunkStore store, boolean hasRoom, LayerId id) {
+    public Optional<Step> next(GroupTables tables, ChunkStore store, boolean hasRoom, LayerId id) {
         Optional<LayerRecord> known = tables.layer(id);
         if (known.isEmpty()) {
             return Optional.empty();

@@ -15,7 +15,8 @@ import java.util.Optional;
  *
  * @param contentStays no client is told what is in blocks: then the head needs none either
  */
-record ReadTarget(VolumeId volume, Optional<Epoch> epoch, LayerId layer, boolean contentStays) {
+public record ReadTarget(
+        VolumeId volume, Optional<Epoch> epoch, LayerId layer, boolean contentStays) {
     /** The layers to read, newest first; fails if this may not be read. */
     List<LayerId> chain(GroupTables tables, VolumeState state) {
         if (epoch.isPresent()) {
@@ -28,7 +29,7 @@ record ReadTarget(VolumeId volume, Optional<Epoch> epoch, LayerId layer, boolean
         return chain;
     }
 
-    boolean mayBeHead() {
+    public boolean mayBeHead() {
         return epoch.isPresent() || contentStays;
     }
 

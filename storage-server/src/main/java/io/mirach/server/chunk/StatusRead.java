@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /** Finds what is allocated of a range, or what differs from a snapshot there. */
-record StatusRead(ReadTarget target, BlockStatusRequest request)
+public record StatusRead(ReadTarget target, BlockStatusRequest request)
         implements TargetRead<BlockStatusReply> {
     @Override
     public int blockCount() {

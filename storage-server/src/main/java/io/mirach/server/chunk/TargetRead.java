@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /** What one request reads from a group's store, once the log allows it. */
-interface TargetRead<R> {
+public interface TargetRead<R> {
     ReadTarget target();
 
     /** The most that it reads. */
@@ -16,7 +16,7 @@ interface TargetRead<R> {
     /** Empty if what was to be read changed meanwhile, so that it has to be read again. */
     Optional<R> run(ChunkStateMachine machine);
 
-    /** As {@link #run}, in the two steps of a {@link ReaderThreads.Read}. */
+    /** As {@link #run}, in the two steps of a {@code ReaderThreads.Read}. */
     default Supplier<Optional<R>> begin(ChunkStateMachine machine, ReadBatch batch) {
         return () -> run(machine);
     }

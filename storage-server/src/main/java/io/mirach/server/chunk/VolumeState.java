@@ -16,7 +16,7 @@ import java.util.Map;
  *
  * @param chain the head and its older layers, newest first
  */
-record VolumeState(
+public record VolumeState(
         VolumeRecord volume, AdmissionRecord admission, LayerChain chain, VolumeLayers layers) {
     /** Without layers. */
     static VolumeState of(VolumeRecord volume) {

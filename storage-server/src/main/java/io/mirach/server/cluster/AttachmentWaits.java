@@ -7,6 +7,7 @@ import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.cluster.AttachReply;
+import io.mirach.server.cluster.map.ClusterMap;
 import io.mirach.server.transport.WaitingReply;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -9,6 +9,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.cluster.AttachRequest;
 import io.mirach.protocol.cluster.TakeOver;
+import io.mirach.server.cluster.observation.GatewayRuns;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

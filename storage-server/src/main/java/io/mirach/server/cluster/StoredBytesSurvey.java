@@ -12,6 +12,7 @@ import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.Opcode;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.server.chunk.StoredCount;
+import io.mirach.server.cluster.observation.NodeObservations;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.time.Duration;

@@ -6,6 +6,7 @@ import io.mirach.model.trust.Caller;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.AttachReply;
 import io.mirach.protocol.cluster.TakeOver;
+import io.mirach.server.cluster.map.ClusterMap;
 import io.mirach.server.metadata.HostCommand;
 import io.mirach.server.transport.WaitingReply;
 import io.mirach.tls.Authenticator;

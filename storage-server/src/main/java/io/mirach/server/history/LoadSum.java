@@ -1,7 +1,7 @@
 package io.mirach.server.history;
 
 import io.mirach.admin.watch.LoadView;
-import io.mirach.server.chunk.VolumeTimes.Kind;
+import io.mirach.server.chunk.service.VolumeTimes.Kind;
 
 /** Adds up rows of load reports. Not thread-safe. */
 final class LoadSum {

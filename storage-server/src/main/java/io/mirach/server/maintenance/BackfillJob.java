@@ -6,7 +6,7 @@ import io.mirach.protocol.MirachException;
 import io.mirach.raft.CopyControl;
 import io.mirach.raft.LogPosition;
 import io.mirach.server.chunk.ChunkStateMachine;
-import io.mirach.server.cluster.NodeHeartbeat;
+import io.mirach.server.cluster.observation.NodeHeartbeat;
 import io.mirach.server.maintenance.BackfillMessages.Need;
 import io.mirach.server.metadata.MetadataStateMachine;
 import io.mirach.server.store.failure.StoreException;

@@ -1,7 +1,7 @@
 package io.mirach.server.maintenance;
 
 import io.mirach.raft.LogPosition;
-import io.mirach.server.cluster.NodeHeartbeat;
+import io.mirach.server.cluster.observation.NodeHeartbeat;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;

@@ -12,7 +12,7 @@ import io.mirach.model.Replica;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
-import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.LeaderView;
 import java.util.Map;

@@ -2,8 +2,8 @@ package io.mirach.server.maintenance;
 
 import io.mirach.model.LayerId;
 import io.mirach.model.VolumeId;
-import io.mirach.server.cluster.NodeHeartbeat;
-import io.mirach.server.cluster.NodeHeartbeat.Damage.Lost;
+import io.mirach.server.cluster.observation.NodeHeartbeat;
+import io.mirach.server.cluster.observation.NodeHeartbeat.Damage.Lost;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;

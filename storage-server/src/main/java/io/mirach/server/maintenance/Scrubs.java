@@ -9,7 +9,7 @@ import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Proof;
 import io.mirach.model.Proofs;
 import io.mirach.model.Replica;
-import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.GroupCommand;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.placement.ClusterSight;

@@ -8,9 +8,10 @@ import io.mirach.client.transport.TransportConfig;
 import io.mirach.model.StorageNode;
 import io.mirach.protocol.Frame;
 import io.mirach.protocol.cluster.Hello;
-import io.mirach.server.cluster.ClusterMap;
-import io.mirach.server.cluster.NodeAddresses;
+import io.mirach.server.cluster.map.ClusterMap;
+import io.mirach.server.cluster.map.NodeAddresses;
 import io.mirach.server.metadata.MetaGeneration;
+import io.mirach.server.node.forming.NodeSecurity;
 import java.util.Optional;
 import java.util.UUID;
 

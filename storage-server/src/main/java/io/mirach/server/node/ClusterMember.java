@@ -18,16 +18,24 @@ import io.mirach.server.admin.AdminServer;
 import io.mirach.server.admin.ClusterAdmin;
 import io.mirach.server.admin.health.RollCall;
 import io.mirach.server.admin.http.LeaderForwarding;
-import io.mirach.server.cluster.ClusterMap;
-import io.mirach.server.cluster.HeartbeatReply;
-import io.mirach.server.cluster.MapFollowing;
 import io.mirach.server.cluster.MetaGroup;
+import io.mirach.server.cluster.map.ClusterMap;
+import io.mirach.server.cluster.map.MapFollowing;
+import io.mirach.server.cluster.observation.HeartbeatReply;
 import io.mirach.server.history.Recorder;
 import io.mirach.server.metadata.LevelCommand;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaReply;
 import io.mirach.server.metadata.NodeCommand;
 import io.mirach.server.metadata.TrustCommand;
+import io.mirach.server.node.config.NodeConfig;
+import io.mirach.server.node.dir.DirIdentity;
+import io.mirach.server.node.dir.DirKeeper;
+import io.mirach.server.node.dir.HostedGroups;
+import io.mirach.server.node.dir.MapCache;
+import io.mirach.server.node.dir.NewDirs;
+import io.mirach.server.node.dir.NodeIdentity;
+import io.mirach.server.node.forming.NodeSecurity;
 import io.mirach.server.recovery.GenerationWatch;
 import io.mirach.server.store.StoreMemory;
 import io.mirach.server.telemetry.NodeMetrics;
@@ -97,7 +105,7 @@ public final class ClusterMember implements AutoCloseable {
         opened.push(threads::close);
         EventLoops loops = EventLoops.start("mirach-io", config.eventLoops());
         opened.push(loops::close);
-        ClusterMap map = MapCache.open(identity, threads);
+        ClusterMap map = MapCache.open(identity, threads.node, threads.map);
         this.links = ClusterLinks.open(clusterId, self, map, loops, security);
         opened.push(links::close);
 
@@ -152,7 +160,7 @@ public final class ClusterMember implements AutoCloseable {
                                 keeper.usage(),
                                 replicas.backfills().progress()));
         metrics.showHealth(admin::health);
-        metrics.showBackups(admin::backupHealth);
+        metrics.showBackups(admin::backupAges);
         followAddresses(config);
 
         map.onTopologyVersion(hosted::serve);

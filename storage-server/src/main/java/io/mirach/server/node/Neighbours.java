@@ -4,7 +4,7 @@ import io.mirach.admin.AdminClient;
 import io.mirach.admin.NodeView;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
-import io.mirach.server.cluster.NodeAddresses;
+import io.mirach.server.cluster.map.NodeAddresses;
 import io.mirach.tls.Credentials;
 import java.time.Duration;
 import java.util.List;

@@ -5,8 +5,8 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.StorageNode;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.Opcode;
-import io.mirach.server.admin.node.NodeAdmin;
 import io.mirach.server.cluster.StoredBytesSurvey;
+import io.mirach.server.cluster.map.NodeAddresses;
 import io.mirach.server.metadata.MetaGeneration;
 import io.mirach.server.transport.GenerationNotice;
 import io.netty.buffer.Unpooled;
@@ -71,7 +71,7 @@ public final class GenerationWatch {
     /** What this node tells others. */
     public Followed followed() {
         return newer.orElseGet(
-                () -> new Followed(metaGroupId, NodeAdmin.metaMembers(topology.get())));
+                () -> new Followed(metaGroupId, NodeAddresses.metaMembers(topology.get())));
     }
 
     /** Takes note of a meta group that exists. */

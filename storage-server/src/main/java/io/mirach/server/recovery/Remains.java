@@ -6,7 +6,7 @@ import io.mirach.model.trust.Trust;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.raft.Salvage;
-import io.mirach.server.cluster.NodeHeartbeat;
+import io.mirach.server.cluster.observation.NodeHeartbeat;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;

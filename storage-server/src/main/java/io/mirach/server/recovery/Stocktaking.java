@@ -6,7 +6,7 @@ import io.mirach.model.PlacementGroupId;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.server.chunk.HeldVolumes;
-import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.HeldVolume;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaGeneration;

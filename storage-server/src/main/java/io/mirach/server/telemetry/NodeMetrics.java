@@ -6,10 +6,9 @@ import io.mirach.metrics.Metrics;
 import io.mirach.model.ClusterImage;
 import io.mirach.raft.CommandTimes;
 import io.mirach.raft.RaftMemory;
-import io.mirach.server.admin.health.BackupHealth;
-import io.mirach.server.chunk.VolumeTimes;
-import io.mirach.server.cluster.ClusterMap;
+import io.mirach.server.chunk.service.VolumeTimes;
 import io.mirach.server.cluster.VolumeHeads;
+import io.mirach.server.cluster.map.ClusterMap;
 import io.mirach.server.history.LoadReport;
 import io.netty.util.internal.PlatformDependent;
 import java.util.List;
@@ -21,7 +20,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * All that a node measures: its JVM, its requests, and, once it belongs to a cluster, its replicas
@@ -160,7 +158,7 @@ public final class NodeMetrics implements AutoCloseable {
     }
 
     /** As {@link #showHealth}, for backups and standbys. */
-    public void showBackups(Supplier<Optional<BackupHealth>> source) {
+    public void showBackups(Supplier<Optional<BackupAges>> source) {
         ChangingGauges gauges = metrics.changingGauges();
         metrics.changing(
                 () -> {
@@ -170,25 +168,21 @@ public final class NodeMetrics implements AutoCloseable {
                 });
     }
 
-    private static void showAges(BackupHealth backups, ChangingGauges.Look look) {
+    private static void showAges(BackupAges backups, ChangingGauges.Look look) {
         look.add(
                 "mirach_volumes_without_backups",
                 "Volumes that have no schedule of backups, or no backup yet.",
-                backups.summary().withoutBackups());
+                backups.volumesWithoutBackups());
         add(
                 look,
                 "mirach_backup_age_seconds",
                 "Age of a volume's newest backup.",
-                backups.backupAges());
-        add(
-                look,
-                "mirach_standby_age_seconds",
-                "Age of what a standby holds.",
-                backups.standbyAges());
+                backups.backups());
+        add(look, "mirach_standby_age_seconds", "Age of what a standby holds.", backups.standbys());
     }
 
     private static void add(
-            ChangingGauges.Look look, String name, String help, Stream<StatusView.BackupAge> ages) {
+            ChangingGauges.Look look, String name, String help, List<StatusView.BackupAge> ages) {
         ages.forEach(
                 age ->
                         look.add(

@@ -5,7 +5,7 @@ import io.mirach.model.Block;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.PlacementGroup;
 import io.mirach.raft.ReplicaStatus;
-import io.mirach.server.cluster.NodeHeartbeat;
+import io.mirach.server.cluster.observation.NodeHeartbeat;
 import io.mirach.server.store.space.Room;
 import java.util.HashMap;
 import java.util.List;

@@ -4,7 +4,7 @@ import com.codahale.metrics.Counter;
 import com.codahale.metrics.Timer;
 import io.mirach.metrics.Metrics;
 import io.mirach.model.VolumeId;
-import io.mirach.server.chunk.VolumeTimes;
+import io.mirach.server.chunk.service.VolumeTimes;
 import io.mirach.server.history.LoadReport;
 import io.mirach.server.history.Tally;
 import io.mirach.server.store.format.LayerWork.Kind;

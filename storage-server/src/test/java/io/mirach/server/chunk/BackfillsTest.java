@@ -13,7 +13,7 @@ import io.mirach.raft.Members;
 import io.mirach.raft.RaftHost;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.raft.ReplicatedLog;
-import io.mirach.server.cluster.NodeHeartbeat;
+import io.mirach.server.cluster.observation.NodeHeartbeat;
 import io.mirach.server.maintenance.Backfills;
 import io.mirach.server.metadata.MetadataStateMachine;
 import io.mirach.server.store.ChunkStores;

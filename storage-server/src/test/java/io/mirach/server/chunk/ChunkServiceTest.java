@@ -39,6 +39,8 @@ import io.mirach.protocol.data.ZeroRequest;
 import io.mirach.protocol.data.ZeroRequestCodec;
 import io.mirach.raft.OutcomeUnknownException;
 import io.mirach.raft.RefusedException;
+import io.mirach.server.chunk.service.ChunkService;
+import io.mirach.server.chunk.service.VolumeTimes;
 import io.mirach.server.store.StoreConfigs;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;

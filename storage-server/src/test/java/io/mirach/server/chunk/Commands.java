@@ -19,8 +19,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /** Makes log commands for one volume of small extents; all slots are served. */
-final class Commands {
-    static final PlacementGroupId PG = new PlacementGroupId(1);
+public final class Commands {
+    public static final PlacementGroupId PG = new PlacementGroupId(1);
     static final VolumeId VOLUME = new VolumeId(11);
     static final LayerId HEAD = new LayerId(100);
     static final Epoch EPOCH = new Epoch(5);

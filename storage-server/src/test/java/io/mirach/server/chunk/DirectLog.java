@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 
 /** A log without peers: what is proposed is applied, at once or when the test says so. */
-final class DirectLog implements ReplicatedLog<ChunkReply> {
+public final class DirectLog implements ReplicatedLog<ChunkReply> {
     private record Proposal(ByteBuf command, CompletableFuture<ChunkReply> reply) {}
 
     final List<UUID> transfers = new ArrayList<>();

@@ -24,6 +24,7 @@ import io.mirach.protocol.data.ReadReply;
 import io.mirach.protocol.data.ReadRequest;
 import io.mirach.protocol.data.WriteRequest;
 import io.mirach.protocol.data.ZeroRequest;
+import io.mirach.server.chunk.service.ChunkService;
 import io.netty.buffer.AbstractByteBufAllocator;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;

@@ -10,6 +10,8 @@ import io.mirach.model.Epoch;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.data.ReadReply;
 import io.mirach.raft.RefusedException;
+import io.mirach.server.chunk.service.ChunkService;
+import io.mirach.server.chunk.service.ChunkServiceConfig;
 import io.netty.buffer.ByteBufAllocator;
 import java.nio.file.Path;
 import java.util.Optional;

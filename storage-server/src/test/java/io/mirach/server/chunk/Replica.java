@@ -19,7 +19,7 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** A replica with its log, driven by a test: it can crash and replay. */
-final class Replica implements AutoCloseable {
+public final class Replica implements AutoCloseable {
     static final UUID GROUP = new UUID(7, 7);
     static final UUID DIR = new UUID(8, 8);
 
@@ -33,7 +33,7 @@ final class Replica implements AutoCloseable {
     final List<Ordered> digestsOrdered = new ArrayList<>();
     final AtomicLong usableBytes = new AtomicLong(Long.MAX_VALUE);
     final AtomicLong journalBytes = new AtomicLong(ChangeJournal.MAX_BYTES);
-    ChunkStateMachine machine;
+    public ChunkStateMachine machine;
 
     /** If not, all blocks become values of RocksDB, as on a file system without hard links. */
     boolean sharesFiles = true;

@@ -19,6 +19,9 @@ import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.protocol.data.BlockStatusRequest;
 import io.mirach.protocol.data.ReadRequest;
 import io.mirach.protocol.data.WriteRequest;
+import io.mirach.server.chunk.service.ChunkService;
+import io.mirach.server.chunk.service.ChunkServiceConfig;
+import io.mirach.server.chunk.service.PeerRoom;
 import io.mirach.server.store.StoreConfigs;
 import io.netty.buffer.ByteBufAllocator;
 import java.nio.file.Path;
@@ -31,18 +34,19 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /** A placement group with one volume and all that a {@link ChunkService} serves it by. */
-final class ServedVolume implements AutoCloseable {
-    static final ChunkServiceConfig CONFIG = new ChunkServiceConfig(1 << 20, 1 << 20, 2, 100, 4);
+public final class ServedVolume implements AutoCloseable {
+    public static final ChunkServiceConfig CONFIG =
+            new ChunkServiceConfig(1 << 20, 1 << 20, 2, 100, 4);
 
-    final Replica replica;
-    final DirectLog log;
+    public final Replica replica;
+    public final DirectLog log;
     final PeerRoom peerRoom;
-    final ChunkService service;
+    public final ChunkService service;
 
     /**
      * @param newHeads what the cluster map says of a head that the group does not know
      */
-    ServedVolume(
+    public ServedVolume(
             Path dir,
             LongSupplier nanoTime,
             Function<LayerId, CompletableFuture<Optional<Sealing>>> newHeads) {
@@ -76,7 +80,7 @@ final class ServedVolume implements AutoCloseable {
         return Commands.writeRequest(Commands.identity(0, sequence), 0, filled(4096, 1), false);
     }
 
-    static ReadRequest readRequest(long firstBlock, int blockCount) {
+    public static ReadRequest readRequest(long firstBlock, int blockCount) {
         return readRequest(EPOCH, HEAD, firstBlock, blockCount);
     }
 
@@ -96,11 +100,11 @@ final class ServedVolume implements AutoCloseable {
                 false);
     }
 
-    static <T> T await(CompletableFuture<T> future) {
+    public static <T> T await(CompletableFuture<T> future) {
         return future.orTimeout(30, TimeUnit.SECONDS).join();
     }
 
-    static ErrorCode failure(CompletableFuture<?> future) {
+    public static ErrorCode failure(CompletableFuture<?> future) {
         return ((MirachException) cause(future)).code();
     }
 

@@ -23,6 +23,8 @@ import io.mirach.protocol.cluster.AttachRequest;
 import io.mirach.protocol.cluster.DetachRequest;
 import io.mirach.protocol.cluster.GetMap;
 import io.mirach.protocol.cluster.TakeOver;
+import io.mirach.server.cluster.map.ClusterMap;
+import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.AllOf;
 import io.mirach.server.metadata.CheckedOrder;
 import io.mirach.server.metadata.DirectMetaLog;

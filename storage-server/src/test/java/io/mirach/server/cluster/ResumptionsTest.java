@@ -11,6 +11,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.cluster.AttachRequest;
 import io.mirach.protocol.cluster.GatewayRun;
+import io.mirach.server.cluster.observation.GatewayRuns;
 import io.mirach.server.metadata.AccessCommand;
 import io.mirach.server.metadata.DirectMetaLog;
 import io.mirach.server.metadata.MetaCommand;

@@ -12,6 +12,8 @@ import io.mirach.protocol.Opcode;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.Members;
 import io.mirach.raft.ReplicaStatus;
+import io.mirach.server.cluster.observation.NodeHeartbeat;
+import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.VolumeCommand;
 import io.mirach.server.store.StoredShares;

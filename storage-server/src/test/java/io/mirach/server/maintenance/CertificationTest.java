@@ -11,7 +11,7 @@ import io.mirach.model.Replica;
 import io.mirach.model.ReplicaSet;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
-import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.MetaState;
 import java.util.List;

@@ -19,7 +19,7 @@ import io.mirach.model.Proof;
 import io.mirach.model.Proofs;
 import io.mirach.model.Replica;
 import io.mirach.protocol.Json;
-import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.MetaReply;

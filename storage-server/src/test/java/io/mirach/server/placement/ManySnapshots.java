@@ -2,8 +2,8 @@ package io.mirach.server.placement;
 
 import io.mirach.model.ClusterImage;
 import io.mirach.model.VolumeId;
-import io.mirach.server.cluster.NodeHeartbeat;
-import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.cluster.observation.NodeHeartbeat;
+import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.MetaTransition;

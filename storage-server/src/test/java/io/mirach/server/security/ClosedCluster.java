@@ -21,7 +21,7 @@ import io.mirach.model.trust.Trust;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.server.InProcessCluster;
-import io.mirach.server.node.SecurityConfig;
+import io.mirach.server.node.config.SecurityConfig;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.JoinCode;
 import io.mirach.tls.Keyring;

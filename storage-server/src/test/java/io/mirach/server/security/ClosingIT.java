@@ -26,7 +26,7 @@ import io.mirach.protocol.Opcode;
 import io.mirach.server.InProcessCluster;
 import io.mirach.server.NodeCaller;
 import io.mirach.server.metadata.TrustCommand;
-import io.mirach.server.node.SecurityConfig;
+import io.mirach.server.node.config.SecurityConfig;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.Keyring;
 import java.nio.file.Path;

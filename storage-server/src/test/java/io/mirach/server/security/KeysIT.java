@@ -33,7 +33,7 @@ import io.mirach.protocol.Json;
 import io.mirach.raft.LoopbackPorts;
 import io.mirach.server.StorageServer;
 import io.mirach.server.metadata.Authority;
-import io.mirach.server.node.SecurityConfig;
+import io.mirach.server.node.config.SecurityConfig;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.Keyring;
 import io.mirach.tls.Pem;

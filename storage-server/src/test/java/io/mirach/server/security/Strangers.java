@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.model.Attachment;
 import io.mirach.model.VolumeLabels;
-import io.mirach.server.node.NodeConfig;
+import io.mirach.server.node.config.NodeConfig;
 import io.mirach.tls.Credentials;
 import java.io.IOException;
 import java.net.InetAddress;

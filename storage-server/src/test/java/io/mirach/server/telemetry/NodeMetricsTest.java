@@ -12,7 +12,7 @@ import io.mirach.protocol.Opcode;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.Members;
 import io.mirach.raft.ReplicaStatus;
-import io.mirach.server.cluster.NodeHeartbeat;
+import io.mirach.server.cluster.observation.NodeHeartbeat;
 import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.store.space.Room;
 import io.mirach.server.transport.RequestHandler;

@@ -6,7 +6,7 @@ import io.mirach.metrics.Metrics;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
-import io.mirach.server.chunk.VolumeTimes.Kind;
+import io.mirach.server.chunk.service.VolumeTimes.Kind;
 import io.mirach.server.metadata.MetaFixtures;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;

@@ -10,7 +10,7 @@ import io.mirach.protocol.MirachException;
 import io.mirach.protocol.cluster.RegisterGateway;
 import io.mirach.server.admin.health.SecurityReport;
 import io.mirach.server.admin.leader.MetaLeader;
-import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.Security;
 import io.mirach.server.metadata.TrustCommand;
 import io.mirach.server.security.Certificates;

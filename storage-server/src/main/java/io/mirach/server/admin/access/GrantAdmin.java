@@ -25,7 +25,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.admin.node.NodeAdmin;
-import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.Authority;
 import io.mirach.server.metadata.Invitation;
 import io.mirach.server.metadata.Rights;

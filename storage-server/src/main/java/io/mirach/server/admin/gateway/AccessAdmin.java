@@ -21,7 +21,7 @@ import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.admin.volume.NamedVolume;
 import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.cluster.ClusterService;
-import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.AccessCommand;
 import java.time.Duration;
 import java.util.Collections;

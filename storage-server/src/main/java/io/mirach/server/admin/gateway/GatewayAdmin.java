@@ -12,7 +12,7 @@ import io.mirach.model.trust.Role;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.admin.leader.MetaLeader;
-import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.AccessCommand;
 import io.mirach.server.metadata.NodeCommand;
 import io.mirach.server.metadata.Rights;

@@ -18,7 +18,7 @@ import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.admin.volume.Creations;
 import io.mirach.server.admin.volume.NamedVolume;
 import io.mirach.server.cluster.ClusterService;
-import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.AboutVolume;
 import io.mirach.server.metadata.HostCommand;
 import java.time.Duration;

@@ -11,6 +11,7 @@ import io.mirach.admin.backup.RestoreView;
 import io.mirach.admin.backup.StandbyView;
 import io.mirach.model.backup.Problem;
 import io.mirach.server.admin.backup.BackupReports;
+import io.mirach.server.telemetry.BackupAges;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -119,13 +120,15 @@ public record BackupHealth(
     }
 
     /** Of the newest backup of each scheduled chain. */
-    public Stream<BackupAge> backupAges() {
+    private Stream<BackupAge> backupAges() {
         return scheduled().flatMap(chain -> ageOf(chain).stream());
     }
 
-    /** Of what each volume of a standby holds. */
-    public Stream<BackupAge> standbyAges() {
-        return standbys.stream().flatMap(this::agesOf);
+    public BackupAges ages() {
+        return new BackupAges(
+                summary.withoutBackups(),
+                backupAges().toList(),
+                standbys.stream().flatMap(this::agesOf).toList());
     }
 
     private Optional<BackupAge> ageOf(ChainView chain) {

@@ -5,7 +5,7 @@ import io.mirach.admin.PgView;
 import io.mirach.admin.StatusView.Health;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.server.admin.leader.ClusterReports;
-import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.cluster.observation.NodeObservations;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;

@@ -16,7 +16,7 @@ import io.mirach.model.StorageNode;
 import io.mirach.model.Volume;
 import io.mirach.protocol.cluster.EndedExport;
 import io.mirach.server.admin.leader.ClusterReports;
-import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.cluster.observation.NodeObservations;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;

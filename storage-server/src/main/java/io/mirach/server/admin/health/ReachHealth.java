@@ -6,7 +6,7 @@ import io.mirach.admin.PgView;
 import io.mirach.admin.StatusView.Health;
 import io.mirach.protocol.cluster.RegisterGateway;
 import io.mirach.protocol.cluster.Stalls;
-import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.cluster.observation.NodeObservations;
 import java.util.Comparator;
 import java.util.List;
 

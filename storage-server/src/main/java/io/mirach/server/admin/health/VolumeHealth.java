@@ -16,7 +16,7 @@ import io.mirach.protocol.cluster.EndedExport;
 import io.mirach.protocol.cluster.RegisterGateway;
 import io.mirach.protocol.cluster.Stalls;
 import io.mirach.server.admin.leader.ClusterReports;
-import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.cluster.observation.NodeObservations;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;

@@ -31,8 +31,8 @@ import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.server.cluster.AttachmentTerms;
-import io.mirach.server.cluster.NodeHeartbeat;
-import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.cluster.observation.NodeHeartbeat;
+import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.maintenance.Scrubs;
 import io.mirach.server.placement.Upkeep;
 import java.util.ArrayList;
@@ -87,7 +87,7 @@ public final class ClusterReports {
         this.nowMs = nowMs;
     }
 
-    /** See {@link io.mirach.server.cluster.GatewayRuns#twins}. */
+    /** See {@link io.mirach.server.cluster.observation.GatewayRuns#twins}. */
     public List<Gateway> twinsOf(String gateway) {
         return seen.gatewayRuns().twins(gateway);
     }

@@ -6,7 +6,7 @@ import io.mirach.model.Gateway;
 import io.mirach.model.HostOrder;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.cluster.GatewayRun;
-import io.mirach.server.cluster.GatewayRuns;
+import io.mirach.server.cluster.observation.GatewayRuns;
 import java.util.List;
 import java.util.Optional;
 

@@ -6,8 +6,8 @@ import io.mirach.model.Proof;
 import io.mirach.model.Proofs;
 import io.mirach.model.Replica;
 import io.mirach.raft.ReplicaStatus;
-import io.mirach.server.cluster.NodeHeartbeat;
-import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.cluster.observation.NodeHeartbeat;
+import io.mirach.server.cluster.observation.NodeObservations;
 import java.util.Optional;
 import java.util.UUID;
 

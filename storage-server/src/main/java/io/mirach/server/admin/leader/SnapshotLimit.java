@@ -4,7 +4,7 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.Volume;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
-import io.mirach.server.cluster.HeardDisks;
+import io.mirach.server.cluster.observation.HeardDisks;
 import io.mirach.server.metadata.CommandParts;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaState;

@@ -8,7 +8,7 @@ import io.mirach.model.Replica;
 import io.mirach.model.ReplicaMove;
 import io.mirach.model.ReplicaSet;
 import io.mirach.model.StorageNode;
-import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.GroupCommand;
 import io.mirach.server.metadata.MetaCommand;
 import java.util.ArrayList;

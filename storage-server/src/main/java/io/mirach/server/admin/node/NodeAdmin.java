@@ -17,7 +17,6 @@ import io.mirach.model.GroupRecovery;
 import io.mirach.model.NodeDuty;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
-import io.mirach.model.Replica;
 import io.mirach.model.StorageNode;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -25,10 +24,10 @@ import io.mirach.server.admin.health.Advice;
 import io.mirach.server.admin.health.StatusAdmin;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.admin.leader.Outlook;
+import io.mirach.server.cluster.map.NodeAddresses;
 import io.mirach.server.metadata.NodeCommand;
 import io.mirach.server.placement.Survival;
 import java.time.Clock;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -97,7 +96,7 @@ public final class NodeAdmin {
                         image.clusterId(),
                         image.metaGroupId(),
                         node.dataDirs().stream().map(DataDir::id).toList(),
-                        metaMembers(image),
+                        NodeAddresses.metaMembers(image),
                         // As of now that the map has the node: a later raise waits for it.
                         leader.level().required()));
         ClusterImage joined =
@@ -265,28 +264,6 @@ public final class NodeAdmin {
                         .map(DataDir::raftAddress)
                         .toList()
                         .equals(view.dataDirs().stream().map(DataDirView::raftAddress).toList());
-    }
-
-    /** Where a node without a map asks for one. */
-    public static List<NodeInitRequest.MetaMember> metaMembers(ClusterImage image) {
-        List<NodeInitRequest.MetaMember> members = new ArrayList<>();
-        for (Replica replica : image.metaReplicas().replicas()) {
-            StorageNode node = image.nodes().get(replica.node());
-            // One whose data dir was lost is no member to ask.
-            if (node == null) {
-                continue;
-            }
-            node.dataDir(replica.dataDir())
-                    .ifPresent(
-                            dir ->
-                                    members.add(
-                                            new NodeInitRequest.MetaMember(
-                                                    replica.node(),
-                                                    dir.id(),
-                                                    dir.raftAddress(),
-                                                    node.nativeAddress())));
-        }
-        return members;
     }
 
     public NodeSummary setDuty(String name, NodeDutyRequest request) {

@@ -4,7 +4,7 @@ import io.mirach.model.Replica;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.raft.Salvage;
-import io.mirach.server.cluster.NodeHeartbeat.ReplicaReport;
+import io.mirach.server.cluster.observation.NodeHeartbeat.ReplicaReport;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;

@@ -181,7 +181,7 @@ class BackupHealthTest {
         lateStandby(StandbyView.State.FOLLOWING);
         assertThat(health().counts().oldest()).contains(new BackupAge("web", "paris", 20_000));
         try (NodeMetrics metrics = new NodeMetrics()) {
-            metrics.showBackups(() -> Optional.of(health()));
+            metrics.showBackups(() -> Optional.of(health().ages()));
             assertThat(new String(metrics.page("").text(), StandardCharsets.UTF_8))
                     .contains(
                             "mirach_backup_age_seconds{store=\"tape\",volume=\"db\"} 70",

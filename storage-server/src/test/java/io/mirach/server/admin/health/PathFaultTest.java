@@ -19,7 +19,7 @@ import io.mirach.model.PlacementGroupId;
 import io.mirach.model.VolumeId;
 import io.mirach.server.admin.leader.ClusterReports;
 import io.mirach.server.cluster.AttachmentTerms;
-import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.maintenance.Scrubs;
 import io.mirach.server.metadata.GroupCommand;
 import io.mirach.server.metadata.MetaFixtures;

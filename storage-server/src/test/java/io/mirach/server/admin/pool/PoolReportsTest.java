@@ -10,7 +10,7 @@ import io.mirach.model.Pool;
 import io.mirach.model.Project;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
-import io.mirach.server.cluster.NodeObservations;
+import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.LayoutCommand;
 import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.VolumeCommand;

@@ -1,0 +1,468 @@
+package io.mirach.server.chunk.service;
+
+import io.mirach.model.Block;
+import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Volume;
+import io.mirach.model.VolumeId;
+import io.mirach.protocol.Checksum;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.JsonBody;
+import io.mirach.protocol.MirachException;
+import io.mirach.protocol.Opcode;
+import io.mirach.protocol.cluster.GroupOrder;
+import io.mirach.protocol.cluster.WriteGate;
+import io.mirach.protocol.data.BlockStatusReply;
+import io.mirach.protocol.data.BlockStatusReplyCodec;
+import io.mirach.protocol.data.BlockStatusRequest;
+import io.mirach.protocol.data.BlockStatusRequestCodec;
+import io.mirach.protocol.data.ReadReply;
+import io.mirach.protocol.data.ReadReplyCodec;
+import io.mirach.protocol.data.ReadRequest;
+import io.mirach.protocol.data.ReadRequestCodec;
+import io.mirach.protocol.data.WriteIdentity;
+import io.mirach.protocol.data.WriteRequest;
+import io.mirach.protocol.data.WriteRequestCodec;
+import io.mirach.protocol.data.ZeroRequest;
+import io.mirach.protocol.data.ZeroRequestCodec;
+import io.mirach.raft.ReplicatedLog;
+import io.mirach.server.chunk.ChunkCommandCodec;
+import io.mirach.server.chunk.ChunkReply;
+import io.mirach.server.chunk.ChunkStateMachine;
+import io.mirach.server.chunk.DataRead;
+import io.mirach.server.chunk.HeldVolumes;
+import io.mirach.server.chunk.ReadTarget;
+import io.mirach.server.chunk.StatusRead;
+import io.mirach.server.chunk.TargetRead;
+import io.mirach.server.store.ChunkStore;
+import io.mirach.server.store.failure.DamagedBlockException;
+import io.mirach.server.store.failure.StoreException;
+import io.mirach.server.store.space.Claim;
+import io.mirach.server.store.space.FreeSpace;
+import io.mirach.server.transport.RequestHandler;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.Unpooled;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Answers block requests and orders of the placement groups that this node serves. Writes and
+ * orders go through the group's log; reads are answered from the store once the log says that this
+ * replica may.
+ *
+ * <p>Threading: any thread; never blocks, but for the small reads of a lone reader from a quick
+ * disk. Other reads run on the reader threads, writes are answered on the apply thread. Every
+ * future fails with {@link MirachException}, by itself or as the cause of a CompletionException.
+ */
+public final class ChunkService implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ChunkService.class);
+    // To copy and verify more would hold up the other requests of an event loop.
+    private static final int MEMORY_READ_BLOCKS = 32;
+
+    private final ChunkServiceConfig config;
+    private final PeerRoom peerRoom;
+    private final HeadSeals seals;
+    private final ByteBufAllocator allocator;
+    // Those of a dir that has gone stay, empty and without threads.
+    private final Map<UUID, ServedDir> dirs = new ConcurrentHashMap<>();
+    private final ServedGroups groups = new ServedGroups();
+
+    /**
+     * @param peerRoom what the other replicas say of their disks
+     * @param newHeads asked about heads that a placement group does not know
+     */
+    public ChunkService(
+            ChunkServiceConfig config,
+            PeerRoom peerRoom,
+            NewHeads newHeads,
+            ByteBufAllocator allocator) {
+        this.config = config;
+        this.peerRoom = peerRoom;
+        this.seals = new HeadSeals(newHeads, allocator);
+        this.allocator = allocator;
+    }
+
+    /** Serves a data dir's replica, in place of the one before. Returns whether that is new. */
+    public boolean serve(
+            UUID dataDir,
+            PlacementGroupId id,
+            ReplicatedLog<ChunkReply> log,
+            ChunkStateMachine machine) {
+        ServedDir dir = dirs.computeIfAbsent(dataDir, first -> ServedDir.of(dataDir, config));
+        machine.prefetchOn(dir.readers()::offer);
+        return groups.add(new ServedGroup(dir, id, log, machine, config.maxWriteBytesInFlight()));
+    }
+
+    /** Picks replicas. */
+    public interface Choice {
+        boolean includes(UUID dataDir, PlacementGroupId id, ChunkStateMachine machine);
+    }
+
+    /** Stops serving some replicas. Requests under way end by themselves. */
+    public void stopIf(Choice choice) {
+        groups.removeIf(group -> choice.includes(group.dataDir(), group.id(), group.machine()));
+    }
+
+    /** The state of a group that is served here. */
+    public Optional<ChunkStateMachine> machine(PlacementGroupId id) {
+        return Optional.ofNullable(groups.get(id)).map(ServedGroup::machine);
+    }
+
+    /** Reads from such a state on its data dir's threads. Fails if that takes very long. */
+    public <R> CompletableFuture<R> readAside(
+            PlacementGroupId id, ChunkStateMachine machine, Supplier<R> work) {
+        ServedGroup group = groups.get(id);
+        return group == null || group.machine() != machine
+                ? noSuchGroup(id)
+                : group.readAside(work);
+    }
+
+    /** The groups that are served here now. */
+    Collection<ServedGroup> groups() {
+        return groups.all();
+    }
+
+    /** The opcodes that this service answers. */
+    public Map<Opcode, RequestHandler> handlers(VolumeTimes times) {
+        Map<Opcode, RequestHandler> handlers = new EnumMap<>(Opcode.class);
+        handlers.put(
+                Opcode.WRITE,
+                (caller, body) ->
+                        answer(body, WriteRequestCodec::decode, request -> write(request, times)));
+        handlers.put(
+                Opcode.ZERO,
+                (caller, body) ->
+                        answer(body, ZeroRequestCodec::decode, request -> zero(request, times)));
+        handlers.put(
+                Opcode.READ,
+                (caller, body) ->
+                        answer(body, ReadRequestCodec::decode, request -> read(request, times)));
+        handlers.put(
+                Opcode.BLOCK_STATUS,
+                (caller, body) ->
+                        answer(body, BlockStatusRequestCodec::decode, this::blockStatus)
+                                .thenApply(
+                                        reply -> BlockStatusReplyCodec.encode(reply, allocator)));
+        handlers.put(
+                Opcode.PEEK,
+                (caller, body) ->
+                        answer(body, ReadRequestCodec::decode, request -> read(request, true))
+                                .thenApply(blocks -> ReadReplyCodec.encode(blocks, allocator)));
+        handlers.put(
+                Opcode.LIST_VOLUMES,
+                (caller, body) ->
+                        answer(
+                                        body,
+                                        json -> JsonBody.decode(json, HeldVolumes.Query.class),
+                                        this::volumes)
+                                .thenApply(held -> JsonBody.encode(held, allocator)));
+        handlers.put(
+                Opcode.GROUP_ORDER,
+                (caller, body) ->
+                        empty(
+                                answer(
+                                        body,
+                                        in -> JsonBody.decode(in, GroupOrder.class),
+                                        this::order)));
+        return handlers;
+    }
+
+    private static <Q, R> CompletableFuture<R> answer(
+            ByteBuf body,
+            Function<ByteBuf, Q> decoder,
+            Function<Q, CompletableFuture<R>> operation) {
+        try {
+            return operation.apply(decoder.apply(body));
+        } catch (MirachException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    // What is timed is noted where the answer is made: a stage of its own would cost each request.
+
+    private CompletableFuture<ByteBuf> write(WriteRequest request, VolumeTimes times) {
+        long begunNanos = System.nanoTime();
+        VolumeId volume = request.identity().volume();
+        int bytes = request.data().readableBytes();
+        return write(request)
+                .thenApply(
+                        done -> {
+                            times.answered(volume, VolumeTimes.Kind.WRITE, bytes, begunNanos);
+                            return Unpooled.EMPTY_BUFFER;
+                        });
+    }
+
+    private CompletableFuture<ByteBuf> zero(ZeroRequest request, VolumeTimes times) {
+        long begunNanos = System.nanoTime();
+        return zero(request)
+                .thenApply(
+                        done -> {
+                            times.answered(
+                                    request.identity().volume(),
+                                    VolumeTimes.Kind.ZERO,
+                                    request.lengthBytes(),
+                                    begunNanos);
+                            return Unpooled.EMPTY_BUFFER;
+                        });
+    }
+
+    private CompletableFuture<ByteBuf> read(ReadRequest request, VolumeTimes times) {
+        long begunNanos = System.nanoTime();
+        return read(request)
+                .thenApply(
+                        reply -> {
+                            ByteBuf answer = ReadReplyCodec.encode(reply, allocator);
+                            times.answered(
+                                    request.volume(),
+                                    VolumeTimes.Kind.READ,
+                                    (long) request.blockCount() * Block.BYTES,
+                                    begunNanos);
+                            return answer;
+                        });
+    }
+
+    private static CompletableFuture<ByteBuf> empty(CompletableFuture<Void> done) {
+        return done.thenApply(nothing -> Unpooled.EMPTY_BUFFER);
+    }
+
+    /** Writes; takes ownership of the request's data. Completes once durable on a majority. */
+    public CompletableFuture<Void> write(WriteRequest request) {
+        ByteBuf data = request.data();
+        ServedGroup group = groups.get(request.placementGroup());
+        if (group == null) {
+            data.release();
+            return noSuchGroup(request.placementGroup());
+        }
+        int length = data.readableBytes();
+        if (length == 0
+                || length > WriteRequest.MAX_BYTES
+                || request.offsetBytes() < 0
+                || request.offsetBytes() > Volume.MAX_SIZE_BYTES - length) {
+            data.release();
+            return failed(
+                    ErrorCode.INVALID_ARGUMENT,
+                    "write of " + length + " bytes at " + request.offsetBytes());
+        }
+        if (!Arrays.equals(Checksum.perBlock(request.offsetBytes(), data), request.crcs())) {
+            data.release();
+            return failed(
+                    ErrorCode.CHECKSUM_MISMATCH,
+                    "a write to " + request.identity().volume() + " was damaged on its way");
+        }
+        // What is logged here is written by every replica, so the fullest disk counts.
+        FreeSpace space = group.machine().store().freeSpace();
+        WriteGate gate = space.gate().orStricter(peerRoom.gate(group.machine().groupId()));
+        // What was on its way when room got low is little, and its outcome has to be settled.
+        if (gate == WriteGate.FULL && !request.unsettled()) {
+            data.release();
+            return CompletableFuture.failedFuture(noSpace());
+        }
+        if (gate == WriteGate.WAIT
+                || !space.grant(request.unsettled() ? Claim.ESSENTIAL : Claim.BULK, length)) {
+            data.release();
+            return failed(
+                    ErrorCode.BACK_PRESSURED, "a disk of " + group.id() + " is freeing space");
+        }
+        return group.dir()
+                .writes()
+                .submit(
+                        request.identity().volume(),
+                        length,
+                        here -> log(group, request, here),
+                        data::release);
+    }
+
+    private CompletableFuture<Void> log(ServedGroup group, WriteRequest request, boolean here) {
+        WriteIdentity identity = request.identity();
+        return seals.first(group, identity.volume(), identity.head())
+                .map(
+                        sealing ->
+                                sealing.thenCompose(
+                                        done ->
+                                                group.propose(
+                                                        ChunkCommandCodec.encode(
+                                                                request, allocator))))
+                .orElseGet(() -> group.propose(ChunkCommandCodec.encode(request, allocator), here));
+    }
+
+    /** Whether a disk of the group is too full for merges that copy blocks. */
+    boolean isRoomLow(ServedGroup group) {
+        return group.machine().store().isSpaceLow()
+                || peerRoom.gate(group.machine().groupId()) == WriteGate.FULL;
+    }
+
+    private static MirachException noSpace() {
+        return new MirachException(ErrorCode.NO_SPACE, "the disk of a storage node is nearly full")
+                .withRemedy(
+                        "Delete volumes or discard blocks, or give the node a larger disk;"
+                                + " see `mirach df`.");
+    }
+
+    /**
+     * Zeroes a range, which needs no space and is never refused for it. Completes once durable on a
+     * majority.
+     */
+    public CompletableFuture<Void> zero(ZeroRequest request) {
+        if (request.lengthBytes() <= 0 || request.offsetBytes() < 0) {
+            return failed(
+                    ErrorCode.INVALID_ARGUMENT,
+                    "zero of " + request.lengthBytes() + " bytes at " + request.offsetBytes());
+        }
+        ServedGroup group = groups.get(request.placementGroup());
+        if (group == null) {
+            return noSuchGroup(request.placementGroup());
+        }
+        WriteIdentity identity = request.identity();
+        return seals.first(group, identity.volume(), identity.head())
+                .orElseGet(() -> CompletableFuture.completedFuture(null))
+                .thenCompose(done -> group.propose(ChunkCommandCodec.encode(request, allocator)));
+    }
+
+    /** Logs a change of the group's tables. Completes once durable on a majority. */
+    public CompletableFuture<Void> order(GroupOrder order) {
+        ServedGroup group = groups.get(order.placementGroup());
+        if (group == null) {
+            return noSuchGroup(order.placementGroup());
+        }
+        ByteBuf command;
+        try {
+            command = ChunkCommandCodec.encode(order, allocator);
+        } catch (IllegalArgumentException e) {
+            return failed(ErrorCode.INVALID_ARGUMENT, e.getMessage());
+        }
+        CompletableFuture<Void> logged = group.propose(command);
+        if (order instanceof GroupOrder.SealLayer seal) {
+            logged.thenRun(() -> group.sealed(seal.newHead()));
+        }
+        return logged;
+    }
+
+    private CompletableFuture<HeldVolumes> volumes(HeldVolumes.Query query) {
+        ServedGroup group = groups.get(query.group());
+        return group == null
+                ? noSuchGroup(query.group())
+                : group.readable(true)
+                        .thenApplyAsync(
+                                leads -> HeldVolumes.of(group.machine().tables(), query.after()));
+    }
+
+    /** Reads blocks; the caller owns the reply's data. */
+    public CompletableFuture<ReadReply> read(ReadRequest request) {
+        return read(request, false);
+    }
+
+    private CompletableFuture<ReadReply> read(ReadRequest request, boolean contentStays) {
+        ReadTarget target =
+                new ReadTarget(request.volume(), request.epoch(), request.layer(), contentStays);
+        return whenReadable(
+                request.placementGroup(),
+                request.strict(),
+                new DataRead(target, request.firstBlock(), request.blockCount(), allocator));
+    }
+
+    /** Finds what is allocated of a range in this group, or what differs from a snapshot there. */
+    public CompletableFuture<BlockStatusReply> blockStatus(BlockStatusRequest request) {
+        ReadTarget target =
+                new ReadTarget(request.volume(), request.epoch(), request.layer(), true);
+        return whenReadable(
+                request.placementGroup(), request.strict(), new StatusRead(target, request));
+    }
+
+    private <R> CompletableFuture<R> whenReadable(
+            PlacementGroupId id, boolean strict, TargetRead<R> work) {
+        ServedGroup group = groups.get(id);
+        if (group == null) {
+            return noSuchGroup(id);
+        }
+        Thread asking = Thread.currentThread();
+        // The state is looked at after the log's word: what was acknowledged before the read came
+        // is in it. That the lease may end meanwhile does no harm, later state is as good.
+        return group.readable(strict)
+                .thenCompose(
+                        nothing ->
+                                Optional.of(work.target())
+                                        .filter(ReadTarget::mayBeHead)
+                                        .flatMap(
+                                                head ->
+                                                        seals.first(
+                                                                group, head.volume(), head.layer()))
+                                        .orElseGet(() -> CompletableFuture.completedFuture(null)))
+                .thenCompose(nothing -> start(group, work, Thread.currentThread() == asking));
+    }
+
+    /**
+     * @param here whether this thread may do a little work
+     */
+    private <R> CompletableFuture<R> start(ServedGroup group, TargetRead<R> work, boolean here) {
+        ChunkStateMachine machine = group.machine();
+        if (here && work.blockCount() <= MEMORY_READ_BLOCKS) {
+            Optional<R> found = guarded(group, () -> work.fromMemory(machine));
+            if (found.isPresent()) {
+                return CompletableFuture.completedFuture(found.get());
+            }
+        }
+        ReaderThreads.Read<R> read =
+                batch -> {
+                    Supplier<Optional<R>> rest = guarded(group, () -> work.begin(machine, batch));
+                    Supplier<R> again = () -> work.untilSteady(machine);
+                    return () -> guarded(group, () -> rest.get().orElseGet(again));
+                };
+        // A second dir may have been added since the start.
+        boolean mayStay = here && work.blockCount() <= config.smallReadBlocks() && dirs.size() == 1;
+        return group.dir().readers().submit(work.blockCount(), mayStay, read);
+    }
+
+    private <R> R guarded(ServedGroup group, Supplier<R> work) {
+        ChunkStore store = group.machine().store();
+        try {
+            return work.get();
+        } catch (DamagedBlockException e) {
+            throw group.machine().refusal(e);
+        } catch (StoreException e) {
+            if (!groups.contains(group)) {
+                throw new MirachException(
+                        ErrorCode.NO_SUCH_PLACEMENT_GROUP, group.id() + " left this node", e);
+            }
+            if (group.machine().store() != store) {
+                throw new MirachException(
+                        ErrorCode.NOT_READY, group.id() + " is being brought up here", e);
+            }
+            if (e.isShortage()) {
+                throw new MirachException(ErrorCode.BACK_PRESSURED, e.getMessage(), e);
+            }
+            LOG.error("{} cannot be read", group.id(), e);
+            if (e.isCorruption()) {
+                group.machine()
+                        .damageListener()
+                        .recordsDamaged(group.machine().groupId(), e.getMessage());
+            }
+            group.stepAside();
+            throw new MirachException(ErrorCode.DAMAGED_BLOCK, e.getMessage(), e);
+        }
+    }
+
+    private static <R> CompletableFuture<R> noSuchGroup(PlacementGroupId id) {
+        return failed(ErrorCode.NO_SUCH_PLACEMENT_GROUP, id + " is not served here");
+    }
+
+    private static <R> CompletableFuture<R> failed(ErrorCode code, String detail) {
+        return CompletableFuture.failedFuture(new MirachException(code, detail));
+    }
+
+    /** Answers no further reads; those that wait fail with SHUTTING_DOWN. */
+    @Override
+    public void close() {
+        groups.removeIf(group -> true);
+        dirs.values().forEach(ServedDir::close);
+    }
+}

@@ -1,0 +1,204 @@
+package io.mirach.server.chunk.service;
+
+import io.mirach.model.VolumeId;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps volumes that write much from filling the queues that the writes of all wait in: groups,
+ * their disks and their replicas take writes in the order in which they come. Each volume has a
+ * share of bytes that it may have under way in a data dir. While others write that stay within
+ * theirs, what a volume sends beyond it waits, in order; one write may always go, however large.
+ * Where nobody is made to wait by it, nobody is held back. Thread-safe; never blocks.
+ */
+final class FairWrites implements AutoCloseable {
+    // How long after its last write a volume counts, and how long after going beyond its share it
+    // is one that writes much.
+    private static final long MEMORY_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private static final CompletableFuture<Void> AT_ONCE = CompletableFuture.completedFuture(null);
+
+    /** What is to be done when its turn has come. */
+    interface Write {
+        /**
+         * @param here whether by the thread that submitted it; else by one that completed another
+         */
+        CompletableFuture<Void> begin(boolean here);
+    }
+
+    /** One volume's writes. Under the lock. */
+    private static final class Flow {
+        final ArrayDeque<Held> held = new ArrayDeque<>();
+        long bytesUnderWay;
+        long latestNanos;
+        // When it last went beyond its share.
+        long beyondNanos;
+        // A thread lets held writes go, and looks again after each.
+        boolean releasing;
+
+        Flow(long now) {
+            beyondNanos = now - MEMORY_NANOS;
+        }
+
+        boolean writesMuch(long now) {
+            return now - beyondNanos < MEMORY_NANOS;
+        }
+    }
+
+    private record Held(long bytes, CompletableFuture<Void> turn) {}
+
+    private final long shareBytes;
+    private final LongSupplier nanoTime;
+    // All below is guarded by this.
+    private final Map<VolumeId, Flow> flows = new HashMap<>();
+    // The latest two that wrote and stayed within their shares.
+    private @Nullable Flow modest;
+    private @Nullable Flow modestBefore;
+    private boolean closed;
+
+    /**
+     * @param shareBytes what a volume may have under way while others write little
+     */
+    FairWrites(long shareBytes, LongSupplier nanoTime) {
+        this.shareBytes = shareBytes;
+        this.nanoTime = nanoTime;
+    }
+
+    /**
+     * Runs a write, at once or when its volume's turn has come; on the thread that calls, or that
+     * completed an earlier write. Fails with SHUTTING_DOWN after {@link #close}.
+     *
+     * @param drop run instead of {@code write} if it will never run
+     */
+    CompletableFuture<Void> submit(VolumeId volume, long bytes, Write write, Runnable drop) {
+        Flow flow;
+        CompletableFuture<Void> turn;
+        synchronized (this) {
+            long now = nanoTime.getAsLong();
+            flow = flowOf(volume, now);
+            turn = closed ? CompletableFuture.failedFuture(stopping()) : turn(flow, bytes, now);
+        }
+        if (turn == AT_ONCE) {
+            return run(flow, bytes, () -> write.begin(true));
+        }
+        return turn.whenComplete(
+                        (come, refusal) -> {
+                            if (refusal != null) {
+                                drop.run();
+                            }
+                        })
+                .thenCompose(come -> run(flow, bytes, () -> write.begin(false)));
+    }
+
+    private Flow flowOf(VolumeId volume, long now) {
+        Flow known = flows.get(volume);
+        if (known != null) {
+            return known;
+        }
+        flows.values().removeIf(flow -> isIdle(flow, now));
+        Flow flow = new Flow(now);
+        flows.put(volume, flow);
+        return flow;
+    }
+
+    private CompletableFuture<Void> turn(Flow flow, long bytes, long now) {
+        note(flow, bytes, now);
+        if (flow.held.isEmpty() && mayGo(flow, bytes, now)) {
+            flow.bytesUnderWay += bytes;
+            return AT_ONCE;
+        }
+        Held held = new Held(bytes, new CompletableFuture<>());
+        flow.held.add(held);
+        return held.turn();
+    }
+
+    private static boolean isIdle(Flow flow, long now) {
+        return flow.bytesUnderWay == 0
+                && flow.held.isEmpty()
+                && !flow.releasing
+                && now - flow.latestNanos >= MEMORY_NANOS;
+    }
+
+    private void note(Flow flow, long bytes, long now) {
+        flow.latestNanos = now;
+        if (flow.bytesUnderWay > 0 && flow.bytesUnderWay + bytes > shareBytes) {
+            flow.beyondNanos = now;
+        }
+        if (!flow.writesMuch(now) && flow != modest) {
+            modestBefore = modest;
+            modest = flow;
+        }
+    }
+
+    private boolean mayGo(Flow flow, long bytes, long now) {
+        return flow.bytesUnderWay == 0
+                || flow.bytesUnderWay + bytes <= shareBytes
+                || !isWaitedFor(flow == modest ? modestBefore : modest, now);
+    }
+
+    private static boolean isWaitedFor(Flow other, long now) {
+        return other != null && !other.writesMuch(now) && now - other.latestNanos < MEMORY_NANOS;
+    }
+
+    private CompletableFuture<Void> run(
+            Flow flow, long bytes, Supplier<CompletableFuture<Void>> write) {
+        CompletableFuture<Void> outcome;
+        try {
+            outcome = write.get();
+        } catch (RuntimeException e) {
+            outcome = CompletableFuture.failedFuture(e);
+        }
+        return outcome.whenComplete((done, failure) -> ended(flow, bytes));
+    }
+
+    private void ended(Flow flow, long bytes) {
+        synchronized (this) {
+            flow.bytesUnderWay -= bytes;
+            if (flow.releasing || flow.held.isEmpty()) {
+                return;
+            }
+            flow.releasing = true;
+        }
+        for (Held next = next(flow); next != null; next = next(flow)) {
+            next.turn().complete(null);
+        }
+    }
+
+    private synchronized @Nullable Held next(Flow flow) {
+        Held next = flow.held.peek();
+        if (next == null || !mayGo(flow, next.bytes(), nanoTime.getAsLong())) {
+            flow.releasing = false;
+            return null;
+        }
+        flow.bytesUnderWay += next.bytes();
+        return flow.held.poll();
+    }
+
+    private static MirachException stopping() {
+        return new MirachException(ErrorCode.SHUTTING_DOWN, "this node is stopping");
+    }
+
+    /** Refuses what is held back, and what comes. */
+    @Override
+    public void close() {
+        List<Held> refused = new ArrayList<>();
+        synchronized (this) {
+            closed = true;
+            for (Flow flow : flows.values()) {
+                refused.addAll(flow.held);
+                flow.held.clear();
+            }
+        }
+        refused.forEach(each -> each.turn().completeExceptionally(stopping()));
+    }
+}

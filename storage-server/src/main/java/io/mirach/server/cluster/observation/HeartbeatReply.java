@@ -1,0 +1,43 @@
+package io.mirach.server.cluster.observation;
+
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/**
+ * The meta leader's answer to a heartbeat.
+ *
+ * @param leader the meta leader's node
+ * @param leaderHttpAddress where it serves the admin API
+ * @param lastSeenMs by node name: milliseconds since its last heartbeat; empty if it is not told
+ *     this time
+ * @param requiredLevel what nodes must note in their data dirs; empty for 0
+ * @param stamp of the reports that the leader has, and that the next heartbeat may leave out
+ */
+public record HeartbeatReply(
+        String leader,
+        String leaderHttpAddress,
+        long mapVersion,
+        Map<String, Long> lastSeenMs,
+        OptionalInt requiredLevel,
+        Optional<Long> stamp) {
+    public HeartbeatReply {
+        Objects.requireNonNull(leader, "leader");
+        Objects.requireNonNull(leaderHttpAddress, "leaderHttpAddress");
+        lastSeenMs = Map.copyOf(lastSeenMs);
+    }
+
+    /** With the nodes of an earlier reply, if this one tells of none. */
+    public HeartbeatReply after(HeartbeatReply earlier) {
+        return lastSeenMs.isEmpty()
+                ? new HeartbeatReply(
+                        leader,
+                        leaderHttpAddress,
+                        mapVersion,
+                        earlier.lastSeenMs,
+                        requiredLevel,
+                        stamp)
+                : this;
+    }
+}

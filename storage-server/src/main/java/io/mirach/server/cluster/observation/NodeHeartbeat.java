@@ -1,0 +1,364 @@
+package io.mirach.server.cluster.observation;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
+import io.mirach.model.StorageNode;
+import io.mirach.model.VolumeId;
+import io.mirach.raft.LogPosition;
+import io.mirach.raft.ReplicaStatus;
+import io.mirach.raft.Salvage;
+import io.mirach.server.store.space.Room;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.UUID;
+
+/**
+ * What a node tells the meta leader every second. Answered with {@link HeartbeatReply}.
+ *
+ * @param levels empty from releases of level 0
+ * @param reports empty from releases below level 2
+ * @param run empty from releases below level 4
+ */
+public record NodeHeartbeat(
+        StorageNode node,
+        List<DirUsage> dirs,
+        List<ReplicaReport> replicas,
+        List<Backfill> backfills,
+        Optional<Levels> levels,
+        Optional<Reports> reports,
+        Optional<Run> run) {
+    public NodeHeartbeat {
+        Objects.requireNonNull(node, "node");
+        dirs = List.copyOf(dirs);
+        replicas = List.copyOf(replicas);
+        backfills = List.copyOf(backfills);
+        levels = Objects.requireNonNullElse(levels, Optional.empty());
+    }
+
+    /** As a release of level 0 tells it. */
+    public NodeHeartbeat(
+            StorageNode node,
+            List<DirUsage> dirs,
+            List<ReplicaReport> replicas,
+            List<Backfill> backfills) {
+        this(node, dirs, replicas, backfills, Optional.empty(), Optional.empty(), Optional.empty());
+    }
+
+    /**
+     * The process that sends this, and what it has found.
+     *
+     * @param id random, drawn at its start
+     * @param awaitsMap whether it serves nothing yet, since its map is from before its start
+     * @param disks all its data dirs, whether they serve or not
+     * @param maxReplicas of placement groups, that its memory holds
+     */
+    public record Run(
+            long id,
+            List<Outvoted> outvoted,
+            boolean awaitsMap,
+            List<DiskReport> disks,
+            OptionalInt maxReplicas) {
+        public Run {
+            outvoted = List.copyOf(outvoted);
+            disks = List.copyOf(Objects.requireNonNullElse(disks, List.of()));
+        }
+
+        public Run(long id, List<Outvoted> outvoted, boolean awaitsMap) {
+            this(id, outvoted, awaitsMap, List.of(), OptionalInt.empty());
+        }
+    }
+
+    /** A replica whose group went on without entries that it knew to be committed. */
+    public record Outvoted(UUID dataDir, UUID raftGroupId, String reason) {}
+
+    public NodeHeartbeat with(Run own) {
+        return new NodeHeartbeat(
+                node, dirs, replicas, backfills, levels, reports, Optional.of(own));
+    }
+
+    /** A group that was handed to it would stand still. One that elected it is left alone. */
+    boolean isTooEarlyToLead() {
+        return run.filter(Run::awaitsMap).isPresent()
+                && replicas.stream().noneMatch(r -> r.status().role() == ReplicaStatus.Role.LEADER);
+    }
+
+    /** Empty from releases below level 4. */
+    public List<DiskReport> disks() {
+        return run.map(Run::disks).orElse(List.of());
+    }
+
+    public NodeHeartbeat withDisks(List<DiskReport> disks) {
+        Run own = run.orElseGet(() -> new Run(0, List.of(), false));
+        return with(new Run(own.id(), own.outvoted(), own.awaitsMap(), disks, own.maxReplicas()));
+    }
+
+    /** How many replicas of placement groups the node can hold; empty if it does not tell. */
+    public OptionalInt maxReplicas() {
+        return run.map(Run::maxReplicas).orElse(OptionalInt.empty());
+    }
+
+    public List<Outvoted> outvoted() {
+        return run.map(Run::outvoted).orElse(List.of());
+    }
+
+    /**
+     * Replicas are most of a heartbeat. They are left out while they stay as the leader knows them.
+     *
+     * @param stamp names what the node says of its replicas
+     */
+    public record Reports(long stamp, boolean leftOut) {}
+
+    /**
+     * With the replicas that were left out; empty if they are not those of the heartbeat before.
+     */
+    public Optional<NodeHeartbeat> completedBy(Optional<NodeHeartbeat> before) {
+        if (!isShort()) {
+            return Optional.of(this);
+        }
+        return before.filter(last -> last.stamp().equals(stamp()))
+                .map(
+                        last ->
+                                new NodeHeartbeat(
+                                        node,
+                                        dirs,
+                                        last.replicas,
+                                        backfills,
+                                        levels,
+                                        reports,
+                                        run));
+    }
+
+    boolean isShort() {
+        return reports.filter(Reports::leftOut).isPresent();
+    }
+
+    public Optional<Long> stamp() {
+        return reports.map(Reports::stamp);
+    }
+
+    /**
+     * @param newest the highest level that the node's release can work at
+     * @param noted the level that all its data dirs ask of a release
+     */
+    public record Levels(int newest, int noted) {}
+
+    /**
+     * Room and speed of a data dir.
+     *
+     * @param capacityBytes of its file system
+     * @param usedBytes taken by Mirach's own files
+     * @param logBytes of these, the logs of Raft; empty from nodes that do not tell
+     * @param availableBytes free on its file system
+     * @param room whether that is enough
+     * @param syncMs how long an fsync of a Raft log takes of late, or for how long an entry has
+     *     been applied, if that is longer; 0 if there was none, or it is less
+     * @param reservedBytes of its file system, neither used nor available; empty from releases
+     *     below level 4
+     */
+    public record DirUsage(
+            UUID dataDir,
+            String path,
+            long capacityBytes,
+            long usedBytes,
+            OptionalLong logBytes,
+            long availableBytes,
+            Room room,
+            long syncMs,
+            OptionalLong reservedBytes) {
+        public DirUsage {
+            Objects.requireNonNull(dataDir, "dataDir");
+            Objects.requireNonNull(path, "path");
+            logBytes = Objects.requireNonNullElse(logBytes, OptionalLong.empty());
+            Objects.requireNonNull(room, "room");
+        }
+
+        /** As a release below level 4 tells it. */
+        public DirUsage(
+                UUID dataDir,
+                String path,
+                long capacityBytes,
+                long usedBytes,
+                OptionalLong logBytes,
+                long availableBytes,
+                Room room,
+                long syncMs) {
+            this(
+                    dataDir,
+                    path,
+                    capacityBytes,
+                    usedBytes,
+                    logBytes,
+                    availableBytes,
+                    room,
+                    syncMs,
+                    OptionalLong.empty());
+        }
+    }
+
+    /**
+     * A replica that a data dir holds.
+     *
+     * @param lostBecause of a lost replica
+     * @param unmergedBytes what is still to be copied or dropped in the group until nothing is left
+     *     of its deleted snapshots; told by its leader, else 0
+     * @param liveBytes what the group stores; told by its leader once that has counted, and by no
+     *     release below level 4
+     * @param lastEntry of a running replica's log; empty from releases below level 5
+     * @param salvage of a lost replica that a recovery can use; empty from those releases too
+     */
+    public record ReplicaReport(
+            UUID dataDir,
+            ReplicaStatus status,
+            Optional<String> lostBecause,
+            Damage damage,
+            long unmergedBytes,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) OptionalLong liveBytes,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<LogPosition> lastEntry,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Salvage> salvage) {
+        public ReplicaReport {
+            Objects.requireNonNull(dataDir, "dataDir");
+            Objects.requireNonNull(status, "status");
+            Objects.requireNonNull(lostBecause, "lostBecause");
+            Objects.requireNonNull(damage, "damage");
+        }
+
+        /** A replica that is at work. */
+        public static ReplicaReport of(UUID dataDir, ReplicaStatus status) {
+            return new ReplicaReport(
+                    dataDir,
+                    status,
+                    Optional.empty(),
+                    Damage.NONE,
+                    0,
+                    OptionalLong.empty(),
+                    Optional.empty(),
+                    Optional.empty());
+        }
+
+        /** A replica that was set aside. */
+        public static ReplicaReport lost(UUID dataDir, UUID groupId, String because) {
+            return new ReplicaReport(
+                    dataDir,
+                    ReplicaStatus.lost(groupId),
+                    Optional.of(because),
+                    Damage.NONE,
+                    0,
+                    OptionalLong.empty(),
+                    Optional.empty(),
+                    Optional.empty());
+        }
+
+        public ReplicaReport with(Damage newDamage) {
+            return new ReplicaReport(
+                    dataDir,
+                    status,
+                    lostBecause,
+                    newDamage,
+                    unmergedBytes,
+                    liveBytes,
+                    lastEntry,
+                    salvage);
+        }
+
+        public ReplicaReport withUnmerged(long bytes) {
+            return new ReplicaReport(
+                    dataDir, status, lostBecause, damage, bytes, liveBytes, lastEntry, salvage);
+        }
+
+        public ReplicaReport withLive(OptionalLong bytes) {
+            return new ReplicaReport(
+                    dataDir, status, lostBecause, damage, unmergedBytes, bytes, lastEntry, salvage);
+        }
+
+        public ReplicaReport withLastEntry(LogPosition last) {
+            return new ReplicaReport(
+                    dataDir,
+                    status,
+                    lostBecause,
+                    damage,
+                    unmergedBytes,
+                    liveBytes,
+                    Optional.of(last),
+                    salvage);
+        }
+
+        public ReplicaReport withSalvage(Optional<Salvage> found) {
+            return new ReplicaReport(
+                    dataDir,
+                    status,
+                    lostBecause,
+                    damage,
+                    unmergedBytes,
+                    liveBytes,
+                    lastEntry,
+                    found);
+        }
+    }
+
+    /**
+     * What is damaged in a replica.
+     *
+     * @param blocks not intact and not repaired yet, as far as they are known
+     * @param repaired blocks repaired since the node started
+     * @param beyondRepair why the replica is to be made anew
+     * @param lost what no replica can repair; not counted in {@code blocks}
+     */
+    public record Damage(
+            int blocks,
+            long repaired,
+            Optional<String> beyondRepair,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
+                    List<Lost> lost) {
+        public static final Damage NONE = new Damage(0, 0, Optional.empty());
+
+        public Damage {
+            Objects.requireNonNull(beyondRepair, "beyondRepair");
+            lost = List.copyOf(lost);
+        }
+
+        public Damage(int blocks, long repaired, Optional<String> beyondRepair) {
+            this(blocks, repaired, beyondRepair, List.of());
+        }
+
+        /** The lost blocks of one volume and its snapshots, as far as they are known. */
+        public record Lost(VolumeId volume, int blocks, long firstBlock) {}
+
+        /** The same, and to be made anew; the node's own reason counts. */
+        public Damage beyondRepair(String why) {
+            return new Damage(blocks, repaired, beyondRepair.or(() -> Optional.of(why)), lost);
+        }
+
+        /** 0 only if nothing is left to repair. */
+        public int weight() {
+            return blocks + (beyondRepair.isPresent() ? 1 : 0);
+        }
+    }
+
+    /**
+     * A replica that is being brought up from its leader's state.
+     *
+     * @param round which round is under way; 0 while it waits for its turn
+     * @param doneBlocks of this round
+     * @param totalBlocks of this round
+     * @param mixed whether it is partly overwritten; empty from releases below level 4
+     * @param problem why its last attempt failed
+     */
+    public record Backfill(
+            UUID dataDir,
+            UUID raftGroupId,
+            int round,
+            long doneBlocks,
+            long totalBlocks,
+            long bytesPerSecond,
+            Optional<Boolean> mixed,
+            Optional<String> problem) {
+        public Backfill {
+            Objects.requireNonNull(dataDir, "dataDir");
+            Objects.requireNonNull(raftGroupId, "raftGroupId");
+        }
+    }
+}

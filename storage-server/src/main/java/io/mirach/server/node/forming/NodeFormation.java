@@ -1,0 +1,114 @@
+package io.mirach.server.node.forming;
+
+import io.mirach.admin.AdminClient;
+import io.mirach.admin.ClusterView;
+import io.mirach.admin.InitRequest;
+import io.mirach.admin.access.AccessClient;
+import io.mirach.admin.access.EnterRequest;
+import io.mirach.admin.access.FoundRequest;
+import io.mirach.admin.access.FoundingView;
+import io.mirach.admin.access.JoinRequest;
+import io.mirach.admin.access.JoinView;
+import io.mirach.admin.access.MachineJoin;
+import io.mirach.admin.access.NodeJoinRequest;
+import io.mirach.model.trust.Role;
+import io.mirach.model.trust.Sha256;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import io.mirach.server.admin.ClusterFormation;
+import io.mirach.server.node.config.NodeConfig;
+import io.mirach.server.node.dir.NodeIdentity;
+import io.mirach.tls.JoinCode;
+import io.mirach.tls.Keyring;
+import java.io.IOException;
+import java.security.PublicKey;
+import java.time.Clock;
+import java.util.Optional;
+
+/** The ways of a node into a cluster. Blocks. Thread-safe. */
+public final class NodeFormation implements ClusterFormation {
+    private final NodeConfig config;
+    private final NodeIdentity identity;
+    private final NodeSecurity security;
+    private final ClusterInit init;
+    private final Founding founding;
+    private final Runnable takePart;
+
+    /**
+     * @param takePart has a node that belongs to a cluster begin to serve, unless it does
+     */
+    public NodeFormation(
+            NodeConfig config,
+            NodeIdentity identity,
+            NodeSecurity security,
+            ClusterInit init,
+            Runnable takePart)
+            throws IOException {
+        this.config = config;
+        this.identity = identity;
+        this.security = security;
+        this.init = init;
+        this.founding = new Founding(config, security, init::formClosed, Clock.systemUTC());
+        this.takePart = takePart;
+    }
+
+    @Override
+    public ClusterView form(InitRequest request) {
+        if (security.authenticator().isClosed()) {
+            throw new MirachException(
+                            ErrorCode.CONFLICT,
+                            "this node has a state-dir, so it forms no open cluster")
+                    .withRemedy("on it, as root and without --endpoint: mirach cluster init");
+        }
+        return init.form(request);
+    }
+
+    @Override
+    public FoundingView found(FoundRequest request) {
+        if (identity.clusterId().isPresent() && !founding.isUnderWay()) {
+            throw new MirachException(
+                    ErrorCode.ALREADY_INITIALISED,
+                    "this node belongs to cluster " + identity.clusterId().get());
+        }
+        return founding.begin(request);
+    }
+
+    @Override
+    public FoundingView join(NodeJoinRequest request) {
+        JoinCode code = JoinCode.parse(Role.NODE.kind(), request.code());
+        Keyring keyring = security.keyring();
+        PublicKey key = keyring.makeKey().getPublic();
+        if (code.contacts().containsValue(Sha256.ofKey(key))) {
+            throw new MirachException(ErrorCode.CONFLICT, "this code is from this very node")
+                    .withRemedy("use it on the node that is to join");
+        }
+        JoinView joined =
+                MachineJoin.redeem(
+                        code,
+                        keyring,
+                        own ->
+                                new JoinRequest(
+                                        code.secret(),
+                                        config.name(),
+                                        own,
+                                        security.hosts(),
+                                        identity.clusterId()));
+        founding.end();
+        keyring.join(joined.trust(), joined.certificate());
+        if (identity.membership().isPresent()) {
+            takePart.run();
+        }
+        return new AccessClient(new AdminClient(code.endpoints(), security.credentials()))
+                .enter(new EnterRequest(config.httpAddress().toString()));
+    }
+
+    @Override
+    public Optional<JoinView> redeem(JoinRequest request) {
+        return founding.redeem(request);
+    }
+
+    @Override
+    public Optional<FoundingView> enter(String node, EnterRequest request) {
+        return founding.enter(node, request);
+    }
+}
