@@ -1,5 +1,6 @@
 package io.mirach.raft;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -41,6 +42,17 @@ public interface RaftHost extends AutoCloseable {
      */
     interface FailureListener {
         void failed(String what, Throwable cause);
+    }
+
+    /** Starts the host of a data dir, and blocks until the groups on its disk are open. */
+    interface Factory {
+        RaftHost start(
+                RaftHostConfig config,
+                StateMachines stateMachines,
+                ReadLease.Channel leaseChannel,
+                FailureListener failureListener,
+                BackfillListener backfillListener)
+                throws IOException;
     }
 
     UUID peerId();

@@ -30,6 +30,7 @@ class ArchitectureTest {
     private static final String CSI = "io.mirach.ops.csi";
 
     @ArchTest static final ArchRule modelKnowsNothing = knowsOnly("model");
+    @ArchTest static final ArchRule scheduler = knowsOnly("protocol.scheduler");
     @ArchTest static final ArchRule protocol = knowsOnly("protocol", "model");
     @ArchTest static final ArchRule tls = knowsOnly("tls", "protocol", "model");
     @ArchTest static final ArchRule client = knowsOnly("client", "tls", "protocol", "model");
@@ -228,11 +229,16 @@ class ArchitectureTest {
                                     "java.time..",
                                     "io.netty..",
                                     "io.mirach.raft..",
+                                    "io.mirach.protocol.scheduler..",
                                     "io.mirach.client.."))
                     .orShould()
                     .callMethod(System.class, "currentTimeMillis")
                     .orShould()
                     .callMethod(System.class, "nanoTime");
+
+    @ArchTest static final ArchRule simulatedCodeUsesTheScheduler = SchedulerRules.IS_USED;
+
+    @ArchTest static final ArchRule onlyTestsReplaceTheScheduler = SchedulerRules.IS_NOT_REPLACED;
 
     @ArchTest
     static final ArchRule nothingSleeps =

@@ -31,6 +31,7 @@ import io.mirach.protocol.cluster.RegisterGateway;
 import io.mirach.protocol.cluster.RenewAttachments;
 import io.mirach.protocol.cluster.Renewal;
 import io.mirach.protocol.cluster.TakeOver;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.EventLoop;
@@ -78,16 +79,16 @@ final class ClusterClient implements MirachClient {
     // Confined to the map thread.
     private Map<String, StorageNode> lookedUp = Map.of();
 
-    ClusterClient(MirachClientConfig config, EventLoops loops, boolean ownsLoops) {
+    ClusterClient(
+            MirachClientConfig config, EventLoops loops, boolean ownsLoops, ClientNetwork network) {
         this.config = config;
         this.loops = loops;
         this.ownsLoops = ownsLoops;
         this.map =
                 new MapFollower(
-                        config.endpoints(),
+                        () -> network.firstContact(config),
                         () -> MapScope.ofGateway(config.gateway(), openSnapshots.keySet()));
-        this.connections =
-                new NodeConnections(loops, config.transport(), config.gateway(), map::clusterId);
+        this.connections = network.connect(config, loops, map::clusterId);
         this.timer = loops.next();
         this.routing = new ClusterRouting(map::image, connections, timer, config.routing());
         this.renewals =
@@ -252,13 +253,15 @@ final class ClusterClient implements MirachClient {
         map.refresh();
         // Changes of other volumes bring no news here, so the version alone might be long in
         // coming.
-        return map.await(
-                        image ->
-                                image.version() >= granted.mapVersion()
-                                        || image.accessTo(attachment.volume())
-                                                .attachments()
-                                                .contains(attachment))
-                .orTimeout(config.attachTimeout().toMillis(), TimeUnit.MILLISECONDS)
+        return Scheduler.orTimeout(
+                        map.await(
+                                image ->
+                                        image.version() >= granted.mapVersion()
+                                                || image.accessTo(attachment.volume())
+                                                        .attachments()
+                                                        .contains(attachment)),
+                        config.attachTimeout().toMillis(),
+                        TimeUnit.MILLISECONDS)
                 .thenApply(image -> open(attachment, image));
     }
 

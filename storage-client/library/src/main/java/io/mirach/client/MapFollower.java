@@ -9,6 +9,7 @@ import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.cluster.GetMap;
 import io.mirach.protocol.cluster.MapScope;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.netty.buffer.ByteBuf;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,7 +20,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -49,11 +50,11 @@ final class MapFollower implements AutoCloseable {
 
     private record Waiter(Predicate<ClusterImage> holds, CompletableFuture<ClusterImage> future) {}
 
-    private final List<String> endpoints;
+    private final Supplier<ClusterBootstrap.Found> firstContact;
     private final Supplier<MapScope> wanted;
     // So that clients begin at different members.
     private final int spread;
-    private final ScheduledThreadPoolExecutor thread;
+    private final ScheduledExecutorService thread;
     private final SecondPoll second;
     private final List<Consumer<ClusterImage>> listeners = new CopyOnWriteArrayList<>();
     private final CompletableFuture<ClusterImage> first = new CompletableFuture<>();
@@ -79,21 +80,12 @@ final class MapFollower implements AutoCloseable {
      * @param wanted a gateway and ids; asked before each request. For more ids, call {@link
      *     #newest}.
      */
-    MapFollower(List<String> endpoints, Supplier<MapScope> wanted) {
+    MapFollower(Supplier<ClusterBootstrap.Found> firstContact, Supplier<MapScope> wanted) {
         this.wanted = wanted;
         this.spread = wanted.get().gateway().hashCode() & 0xffff;
-        this.endpoints = endpoints;
-        this.thread =
-                new ScheduledThreadPoolExecutor(
-                        1,
-                        task -> {
-                            Thread mapThread = new Thread(task, "mirach-map");
-                            mapThread.setDaemon(true);
-                            return mapThread;
-                        });
+        this.firstContact = firstContact;
+        this.thread = Scheduler.timer("mirach-map");
         this.second = new SecondPoll(member -> ask(member, Pulse.shorten(POLL)), thread);
-        thread.setRemoveOnCancelPolicy(true);
-        thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
 
     /** What cluster is followed; empty until the first endpoint has answered. */
@@ -120,7 +112,7 @@ final class MapFollower implements AutoCloseable {
         execute(
                 () -> {
                     connections = nodes;
-                    startDeadlineNanos = System.nanoTime() + timeout.toNanos();
+                    startDeadlineNanos = Scheduler.nanoTime() + timeout.toNanos();
                     poll();
                 });
         return first;
@@ -266,7 +258,7 @@ final class MapFollower implements AutoCloseable {
             return;
         }
         long poll = ++polls;
-        pollStartedNanos = System.nanoTime();
+        pollStartedNanos = Scheduler.nanoTime();
         ask(member(0), Pulse.shorten(POLL))
                 .whenCompleteAsync(
                         (newer, failure) -> {
@@ -319,7 +311,7 @@ final class MapFollower implements AutoCloseable {
         }
         // A node that lags has nothing newer for long: do not stay with it.
         turn++;
-        boolean waited = System.nanoTime() - pollStartedNanos >= POLL.toNanos() / 2;
+        boolean waited = Scheduler.nanoTime() - pollStartedNanos >= POLL.toNanos() / 2;
         earlyAnswersInARow = waited ? 0 : earlyAnswersInARow + 1;
         // One that answers at once in place of waiting must not make this spin.
         pollIn(waited ? 0 : pauseMs(earlyAnswersInARow));
@@ -333,7 +325,7 @@ final class MapFollower implements AutoCloseable {
         LOG.debug("no cluster map from {}", addresses, failure);
         turn++;
         failuresInARow++;
-        if (!first.isDone() && System.nanoTime() - startDeadlineNanos >= 0) {
+        if (!first.isDone() && Scheduler.nanoTime() - startDeadlineNanos >= 0) {
             first.completeExceptionally(
                     new MirachException(
                             ErrorCode.UNREACHABLE,
@@ -353,8 +345,7 @@ final class MapFollower implements AutoCloseable {
     /** False if it has to be tried again later, or is pointless. */
     private boolean bootstrap() {
         try {
-            ClusterBootstrap.Found found =
-                    ClusterBootstrap.ask(endpoints, connections.credentials());
+            ClusterBootstrap.Found found = firstContact.get();
             if (clusterId.isPresent() && !clusterId.get().equals(found.clusterId())) {
                 throw new MirachException(
                         ErrorCode.WRONG_CLUSTER,
@@ -371,7 +362,7 @@ final class MapFollower implements AutoCloseable {
                 return true;
             }
             boolean pointless = e.code() != ErrorCode.UNREACHABLE;
-            if (pointless || System.nanoTime() - startDeadlineNanos >= 0) {
+            if (pointless || Scheduler.nanoTime() - startDeadlineNanos >= 0) {
                 first.completeExceptionally(e);
             } else {
                 pollIn(MAX_PAUSE_MS / 4);

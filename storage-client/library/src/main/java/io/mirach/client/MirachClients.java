@@ -15,7 +15,7 @@ public final class MirachClients {
      */
     public static CompletableFuture<MirachClient> connect(MirachClientConfig config) {
         EventLoops loops = EventLoops.start("mirach-client", config.threads());
-        return new ClusterClient(config, loops, true).start();
+        return new ClusterClient(config, loops, true, ClientNetwork.REAL).start();
     }
 
     /**
@@ -24,6 +24,6 @@ public final class MirachClients {
      */
     public static CompletableFuture<MirachClient> connect(
             MirachClientConfig config, EventLoops loops) {
-        return new ClusterClient(config, loops, false).start();
+        return new ClusterClient(config, loops, false, ClientNetwork.REAL).start();
     }
 }

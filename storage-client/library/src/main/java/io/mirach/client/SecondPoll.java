@@ -1,5 +1,6 @@
 package io.mirach.client;
 
+import io.mirach.protocol.scheduler.Scheduler;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
@@ -51,7 +52,7 @@ final class SecondPoll {
     }
 
     private void ask(long number) {
-        long begunNanos = System.nanoTime();
+        long begunNanos = Scheduler.nanoTime();
         poll.apply(member)
                 .exceptionally(failure -> false)
                 .thenAcceptAsync(newer -> answered(number, newer, begunNanos), thread);
@@ -62,7 +63,7 @@ final class SecondPoll {
             return;
         }
         boolean waited =
-                TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begunNanos) > MAX_PAUSE_MS;
+                TimeUnit.NANOSECONDS.toMillis(Scheduler.nanoTime() - begunNanos) > MAX_PAUSE_MS;
         // Members that fail at once must not make this spin.
         pauseMs = newer || waited ? MIN_PAUSE_MS : Math.min(MAX_PAUSE_MS, 2 * pauseMs);
         if (newer) {

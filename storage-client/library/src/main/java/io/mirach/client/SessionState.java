@@ -4,6 +4,7 @@ import io.mirach.client.InFlight.Generation;
 import io.mirach.model.Slot;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.Arrays;
 import java.util.Optional;
@@ -41,7 +42,7 @@ final class SessionState {
         this.config = config;
         this.budget = new ByteBudget(config.maxBytesInFlight());
         this.abandoned = new AbandonedWrites(abandonedBytes);
-        this.throttle = new IoThrottle(this::runLater, System::nanoTime);
+        this.throttle = new IoThrottle(this::runLater, Scheduler::nanoTime);
         Arrays.setAll(windows, slot -> new SlotWindow());
         life.onEnd(
                 reason -> {
@@ -74,7 +75,7 @@ final class SessionState {
     final class Operation<T> {
         final CompletableFuture<T> result = new CompletableFuture<>();
         private final AtomicBoolean told = new AtomicBoolean();
-        final long begunNanos = System.nanoTime();
+        final long begunNanos = Scheduler.nanoTime();
         final long queuedBytes;
         private final Generation generation = allInFlight.begin();
         private final Optional<Generation> writeGeneration;

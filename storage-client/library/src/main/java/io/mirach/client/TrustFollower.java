@@ -10,6 +10,7 @@ import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.Certify;
 import io.mirach.protocol.cluster.GetTrust;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.tls.Keyring;
 import io.mirach.tls.Pem;
 import io.netty.buffer.ByteBuf;
@@ -19,16 +20,13 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -58,9 +56,8 @@ public final class TrustFollower implements AutoCloseable {
     private final Leader leader;
     private final List<String> hosts;
     private final ScheduledExecutorService thread =
-            Executors.newSingleThreadScheduledExecutor(
-                    new DefaultThreadFactory("mirach-trust", true));
-    private int turn = ThreadLocalRandom.current().nextInt(FEWEST_MEMBERS);
+            Scheduler.timer(new DefaultThreadFactory("mirach-trust", true));
+    private int turn = Scheduler.random().nextInt(FEWEST_MEMBERS);
     private int failuresInARow;
     private final RenewalDates dates = new RenewalDates();
 
@@ -98,7 +95,7 @@ public final class TrustFollower implements AutoCloseable {
     }
 
     private void round() {
-        long begun = System.nanoTime();
+        long begun = Scheduler.nanoTime();
         long before = keyring.trustVersion();
         try {
             // A gateway that has not joined has nothing to follow. A node hears when its cluster is
@@ -113,7 +110,7 @@ public final class TrustFollower implements AutoCloseable {
             LOG.error("following the trust failed", e);
         }
         // A node that refuses at once must not make this spin.
-        long leftMs = PAUSE_MS - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun);
+        long leftMs = PAUSE_MS - TimeUnit.NANOSECONDS.toMillis(Scheduler.nanoTime() - begun);
         try {
             thread.schedule(
                     this::round,
@@ -135,13 +132,12 @@ public final class TrustFollower implements AutoCloseable {
         GetTrust request = new GetTrust(keyring.trustVersion(), (int) wait.toMillis());
         try {
             ByteBuf reply =
-                    connections
-                            .request(
+                    Scheduler.get(
+                            connections.request(
                                     all.get(Math.floorMod(turn++, among)),
                                     Opcode.GET_TRUST,
                                     JsonBody.encode(request, ByteBufAllocator.DEFAULT),
-                                    wait.plus(GRACE))
-                            .get();
+                                    wait.plus(GRACE)));
             if (reply.isReadable()) {
                 keyring.adopt(JsonBody.decode(reply, Trust.class));
             } else {
@@ -162,11 +158,12 @@ public final class TrustFollower implements AutoCloseable {
         }
         try {
             Certify request = new Certify(Pem.of(keyring.key().orElseThrow().getPublic()), hosts);
-            keyring.certify(JsonBody.decode(leader.certify(request, GRACE).get(), String.class));
+            keyring.certify(
+                    JsonBody.decode(Scheduler.get(leader.certify(request, GRACE)), String.class));
             LOG.info(
                     "The certificate is renewed, until {}",
                     keyring.chain().get(0).getNotAfter().toInstant());
-            dates.renewed(System.nanoTime());
+            dates.renewed(Scheduler.nanoTime());
             return true;
         } catch (ExecutionException | MirachException e) {
             LOG.debug("the certificate is not renewed yet", e);
@@ -175,7 +172,7 @@ public final class TrustFollower implements AutoCloseable {
     }
 
     private boolean isDue(X509Certificate own, Trust trust) {
-        return dates.isDue(own.getNotBefore().toInstant(), Instant.now(), System.nanoTime())
+        return dates.isDue(own.getNotBefore().toInstant(), Scheduler.now(), Scheduler.nanoTime())
                 || !isFrom(Pem.certificates(trust.authority()).get(0), keyring.chain())
                 || !names(own).containsAll(hosts.stream().map(TrustFollower::normal).toList());
     }

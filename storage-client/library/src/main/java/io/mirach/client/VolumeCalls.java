@@ -9,12 +9,12 @@ import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Volume;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.netty.buffer.ByteBuf;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
@@ -181,7 +181,7 @@ final class VolumeCalls {
         }
 
         private long pauseNanos() {
-            return config.backoffNanos(rounds, ThreadLocalRandom.current().nextDouble());
+            return config.backoffNanos(rounds, Scheduler.random().nextDouble());
         }
 
         /** As soon as the volume changes, or after a pause: then a refresh asks another node. */

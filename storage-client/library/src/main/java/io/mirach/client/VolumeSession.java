@@ -8,6 +8,7 @@ import io.mirach.model.BlockRange;
 import io.mirach.model.IoLimits;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.util.concurrent.EventExecutor;
@@ -131,7 +132,7 @@ class VolumeSession implements VolumeIo {
 
     private void startRead(Operation<ByteBuf> operation, PartRun run, ReadResult parts) {
         limitTime(operation, () -> {});
-        state.waits.read(System.nanoTime() - operation.begunNanos);
+        state.waits.read(Scheduler.nanoTime() - operation.begunNanos);
         run.start()
                 .whenComplete(
                         (ok, failure) -> {
@@ -250,7 +251,7 @@ class VolumeSession implements VolumeIo {
             long endBytes,
             Supplier<CompletableFuture<Void>> run,
             Runnable cleanUp) {
-        state.waits.changed(System.nanoTime() - operation.begunNanos);
+        state.waits.changed(Scheduler.nanoTime() - operation.begunNanos);
         CompletableFuture<Void> settled = new CompletableFuture<>();
         // Known as abandoned before its caller is told so: the caller may write again at once.
         limitTime(

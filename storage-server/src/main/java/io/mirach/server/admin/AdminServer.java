@@ -7,6 +7,7 @@ import io.mirach.admin.ClusterView;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.WebPageGuard;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.admin.console.ConsoleFiles;
 import io.mirach.server.admin.console.LoginLinks;
 import io.mirach.server.admin.health.RollCall;
@@ -79,7 +80,7 @@ public final class AdminServer implements AutoCloseable {
                         membership,
                         metrics,
                         callers,
-                        new LoginLinks(node.view().name(), System::nanoTime));
+                        new LoginLinks(node.view().name(), Scheduler::nanoTime));
         this.javalin = Javalin.create(this::configure);
     }
 

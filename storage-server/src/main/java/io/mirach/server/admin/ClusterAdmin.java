@@ -5,6 +5,7 @@ import io.mirach.admin.StatusView;
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.model.trust.Caller;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.admin.access.AuditAdmin;
 import io.mirach.server.admin.access.ClosingAdmin;
 import io.mirach.server.admin.access.GrantAdmin;
@@ -52,7 +53,6 @@ import io.mirach.server.telemetry.BackupAges;
 import io.mirach.server.time.ClusterClock;
 import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -105,7 +105,7 @@ public final class ClusterAdmin {
                         parts.clock(),
                         parts.connections()),
                 new ConcurrentHashMap<>(),
-                new RecentCounts(() -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime())),
+                new RecentCounts(() -> TimeUnit.NANOSECONDS.toMillis(Scheduler.nanoTime())),
                 new Dispatch(parts.meta(), parts.map(), parts.clock()),
                 new NewSlots(parts.map()::image, parts.observations()));
     }
@@ -199,7 +199,7 @@ public final class ClusterAdmin {
     }
 
     public RecoveryAdmin recoveryAdmin() {
-        return new RecoveryAdmin(leader, parts.observations(), parts.clock(), UUID::randomUUID);
+        return new RecoveryAdmin(leader, parts.observations(), parts.clock(), Scheduler::randomId);
     }
 
     void endRecovery() throws InterruptedException {

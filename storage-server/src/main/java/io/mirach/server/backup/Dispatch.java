@@ -9,6 +9,7 @@ import io.mirach.admin.backup.work.WorkView;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.backup.Problem;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.cluster.map.ClusterMap;
 import io.mirach.server.metadata.BackupCommand;
@@ -21,7 +22,6 @@ import io.mirach.server.time.AgreedTime;
 import io.mirach.server.time.ClusterClock;
 import java.util.List;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -35,7 +35,7 @@ public final class Dispatch {
     private final ClusterMap map;
     private final ClusterClock clock;
     private final Workers workers =
-            new Workers(() -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
+            new Workers(() -> TimeUnit.NANOSECONDS.toMillis(Scheduler.nanoTime()));
 
     public Dispatch(MetaGroup meta, ClusterMap map, ClusterClock clock) {
         this.meta = meta;
@@ -105,7 +105,11 @@ public final class Dispatch {
                                                                                                         job)))))
                         .toList();
         return CompletableFuture.allOf(coming.toArray(CompletableFuture[]::new))
-                .thenApply(all -> coming.stream().flatMap(each -> each.join().stream()).toList());
+                .thenApply(
+                        all ->
+                                coming.stream()
+                                        .flatMap(each -> Scheduler.join(each).stream())
+                                        .toList());
     }
 
     /** Takes the snapshots, or gives out the next attempt once they are taken. */
@@ -116,7 +120,7 @@ public final class Dispatch {
                         ? new BackupChange.Attempt(
                                 schedule.id(), schedule.run().get().attempt(), worker)
                         : new BackupChange.Begin(
-                                schedule.id(), clock.time().toSchedule(), UUID.randomUUID());
+                                schedule.id(), clock.time().toSchedule(), Scheduler.randomId());
         return meta.propose(new BackupCommand(change))
                 .thenApply(
                         reply -> {

@@ -8,6 +8,7 @@ import io.mirach.admin.backup.work.WorkRequest;
 import io.mirach.model.backup.Problem;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -17,7 +18,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
@@ -114,7 +114,7 @@ public final class Workers {
 
     /** Completes with the answer, as JSON. Cancel it to withdraw the question. */
     public CompletableFuture<String> ask(BackupJob question, Optional<String> worker) {
-        return await("question/" + UUID.randomUUID(), Optional.of(question), worker);
+        return await("question/" + Scheduler.randomId(), Optional.of(question), worker);
     }
 
     /** Completes when a job of that subject ends that begins after now. */

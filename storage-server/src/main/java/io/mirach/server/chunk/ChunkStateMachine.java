@@ -5,6 +5,7 @@ import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.data.WriteIdentity;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.EntryPlace;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.LogSegment;
@@ -49,7 +50,7 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
     private final RecordPrefetch prefetch =
             new RecordPrefetch(
                     (layer, block, perExtent) -> store().warm(layer, block, perExtent),
-                    System::nanoTime);
+                    Scheduler::nanoTime);
     // Read by any thread; replaced by an import.
     private volatile ChunkStore store;
     // What readers check against: the newest entry that is applied.

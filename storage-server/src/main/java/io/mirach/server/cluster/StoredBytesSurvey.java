@@ -1,5 +1,6 @@
 package io.mirach.server.cluster;
 
+import io.mirach.client.transport.NodeRequests;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Origin;
 import io.mirach.model.PlacementGroup;
@@ -10,10 +11,10 @@ import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.Opcode;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.server.chunk.StoredCount;
 import io.mirach.server.cluster.observation.NodeObservations;
-import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,16 +39,10 @@ public final class StoredBytesSurvey {
     private static final Logger LOG = LoggerFactory.getLogger(StoredBytesSurvey.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
-    /** Sends a request to a node, as {@code NodeConnections} does. */
-    public interface Channel {
-        CompletableFuture<ByteBuf> request(
-                String address, Opcode opcode, ByteBuf body, Duration timeout);
-    }
-
-    private final Channel channel;
+    private final NodeRequests channel;
     private final NodeObservations seen;
 
-    public StoredBytesSurvey(Channel channel, NodeObservations seen) {
+    public StoredBytesSurvey(NodeRequests channel, NodeObservations seen) {
         this.channel = channel;
         this.seen = seen;
     }
@@ -142,7 +137,7 @@ public final class StoredBytesSurvey {
                         done ->
                                 new StoredBytes(
                                         answers.stream()
-                                                .flatMap(a -> a.join().stream())
+                                                .flatMap(a -> Scheduler.join(a).stream())
                                                 .flatMap(a -> a.groups().stream())
                                                 .toList()));
     }

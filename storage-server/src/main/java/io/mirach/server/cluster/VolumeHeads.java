@@ -1,5 +1,6 @@
 package io.mirach.server.cluster;
 
+import io.mirach.client.transport.NodeRequests;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.LayerId;
 import io.mirach.model.Sealing;
@@ -54,10 +55,10 @@ public final class VolumeHeads implements NewHeads {
 
     private final ClusterMap map;
     private final NodeAddresses addresses;
-    private final StoredBytesSurvey.Channel channel;
+    private final NodeRequests channel;
     private final AtomicInteger turn = new AtomicInteger();
 
-    public VolumeHeads(ClusterMap map, NodeAddresses addresses, StoredBytesSurvey.Channel channel) {
+    public VolumeHeads(ClusterMap map, NodeAddresses addresses, NodeRequests channel) {
         this.map = map;
         this.addresses = addresses;
         this.channel = channel;

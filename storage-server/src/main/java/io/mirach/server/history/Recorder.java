@@ -1,6 +1,7 @@
 package io.mirach.server.history;
 
 import io.mirach.admin.watch.LoadView;
+import io.mirach.client.transport.NodeRequests;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Replica;
 import io.mirach.model.StorageNode;
@@ -8,7 +9,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
-import io.mirach.server.cluster.StoredBytesSurvey;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.cluster.observation.NodeHeartbeat.DirUsage;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.transport.RequestHandler;
@@ -55,7 +56,7 @@ public final class Recorder {
     private final String self;
     private final Supplier<ClusterImage> topology;
     private final NodeObservations seen;
-    private final StoredBytesSurvey.Channel channel;
+    private final NodeRequests channel;
     private final LongSupplier nowMs;
     private final Executor thread;
     private final LoadHistory history;
@@ -70,7 +71,7 @@ public final class Recorder {
             String self,
             Supplier<ClusterImage> topology,
             NodeObservations seen,
-            StoredBytesSurvey.Channel channel,
+            NodeRequests channel,
             LongSupplier nowMs,
             Executor thread) {
         this.self = self;
@@ -184,7 +185,7 @@ public final class Recorder {
                             Map<String, LoadReport> reports = new HashMap<>();
                             asked.forEach(
                                     (node, answer) ->
-                                            answer.join()
+                                            Scheduler.join(answer)
                                                     .ifPresent(
                                                             report -> reports.put(node, report)));
                             if (!reports.isEmpty()) {

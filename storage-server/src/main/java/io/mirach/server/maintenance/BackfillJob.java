@@ -3,6 +3,7 @@ package io.mirach.server.maintenance;
 import io.mirach.model.Block;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.CopyControl;
 import io.mirach.raft.LogPosition;
 import io.mirach.server.chunk.ChunkStateMachine;
@@ -17,7 +18,6 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,7 +41,7 @@ final class BackfillJob {
     private final CopyPace pace;
     private final AtomicBoolean asking = new AtomicBoolean();
     private volatile Need need = Need.UNKNOWN;
-    private volatile long toldNanos = System.nanoTime();
+    private volatile long toldNanos = Scheduler.nanoTime();
     private volatile long firstAvailable = -1;
     private volatile boolean due;
     private volatile boolean copying;
@@ -69,7 +69,7 @@ final class BackfillJob {
     /** Raft says that the log cannot help. Never blocks. */
     void told(LogPosition available) {
         firstAvailable = available.index();
-        toldNanos = System.nanoTime();
+        toldNanos = Scheduler.nanoTime();
         due = true;
         if (node.copiesInPlace().getAsBoolean()) {
             SourceLink.to(this, node).ifPresent(this::askNeed);
@@ -85,7 +85,7 @@ final class BackfillJob {
     }
 
     boolean wasToldWithin(long seconds) {
-        return System.nanoTime() - toldNanos < TimeUnit.SECONDS.toNanos(seconds);
+        return Scheduler.nanoTime() - toldNanos < TimeUnit.SECONDS.toNanos(seconds);
     }
 
     boolean isMixed() {
@@ -117,7 +117,7 @@ final class BackfillJob {
 
     /** Then it must not keep the others from their turn. */
     boolean keepsFailing() {
-        return failures > TOLERATED_FAILURES && System.nanoTime() - failedNanos < FAILING_NANOS;
+        return failures > TOLERATED_FAILURES && Scheduler.nanoTime() - failedNanos < FAILING_NANOS;
     }
 
     Optional<NodeHeartbeat.Backfill> progress() {
@@ -141,7 +141,7 @@ final class BackfillJob {
 
     /** One attempt. */
     void run(Executor syncs) {
-        beganNanos = System.nanoTime();
+        beganNanos = Scheduler.nanoTime();
         try (SourceLink source =
                 SourceLink.to(this, node).orElseThrow(() -> notYet("its leader is not known"))) {
             LogPosition whole = copy(source, syncs);
@@ -184,7 +184,7 @@ final class BackfillJob {
 
     /** Returns whether the reason is news. */
     private boolean failed(Exception cause) {
-        failedNanos = System.nanoTime();
+        failedNanos = Scheduler.nanoTime();
         failures = failedNanos - beganNanos > FAILING_NANOS ? 1 : failures + 1;
         Optional<String> before = problem;
         problem = Optional.of(String.valueOf(cause.getMessage()));
@@ -197,7 +197,7 @@ final class BackfillJob {
 
     /** See {@link CopyPace#opened}. */
     void opened(SourceLink source, long bytes, boolean last) {
-        pace.opened(bytes, last, System.nanoTime());
+        pace.opened(bytes, last, Scheduler.nanoTime());
         leftBytes = bytes;
         copying = true;
         String round = source.address() + ": round " + pace.round() + (last ? ", the last" : "");
@@ -211,11 +211,11 @@ final class BackfillJob {
     void taken(long bytes, long left) {
         leftBytes = left;
         long syncMs = Math.max(need.syncMs(), dir.diskTime().toMillis());
-        long now = System.nanoTime();
+        long now = Scheduler.nanoTime();
         long until = now + pace.taken(bytes, need.urgent(), syncMs, now);
-        for (; left > 0 && until - now > 0; now = System.nanoTime()) {
+        for (; left > 0 && until - now > 0; now = Scheduler.nanoTime()) {
             giveWay();
-            LockSupport.parkNanos(Math.min(LOOK_NANOS, until - now));
+            Scheduler.pause(Math.min(LOOK_NANOS, until - now));
         }
     }
 

@@ -4,6 +4,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Frame;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.raft.ReplicatedLog;
 import io.mirach.raft.ReplicatedLog.LogPin;
@@ -37,7 +38,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
@@ -146,7 +146,8 @@ final class BackfillSource {
             answer.completeExceptionally(
                     new MirachException(ErrorCode.SHUTTING_DOWN, "this data dir is stopping", e));
         }
-        return answer.orTimeout(BackfillMessages.ANSWER_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        return Scheduler.orTimeout(
+                answer, BackfillMessages.ANSWER_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
     // ---- On the threads ----
@@ -287,7 +288,7 @@ final class BackfillSource {
     }
 
     private long add(SourceSession session) {
-        long id = ThreadLocalRandom.current().nextLong();
+        long id = Scheduler.random().nextLong();
         sessions.put(id, session);
         look(session);
         return id;

@@ -1,14 +1,15 @@
 package io.mirach.server.maintenance;
 
+import io.mirach.client.transport.NodeRequests;
 import io.mirach.model.ClusterLevel;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.RaftHost;
 import io.mirach.server.chunk.ChunkStateMachine;
-import io.mirach.server.cluster.StoredBytesSurvey;
 import io.mirach.server.cluster.observation.NodeHeartbeat;
 import io.mirach.server.maintenance.BackfillMessages.AskNeed;
 import io.mirach.server.maintenance.BackfillMessages.Close;
@@ -29,7 +30,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -81,7 +82,7 @@ public final class Backfills implements AutoCloseable {
      * @param addressOfDataDir the native address of the node that holds a data dir
      */
     record Node(
-            StoredBytesSurvey.Channel channel,
+            NodeRequests channel,
             Function<UUID, Optional<String>> addressOfDataDir,
             BooleanSupplier copiesInPlace,
             CopyPace.Limit limit,
@@ -97,7 +98,7 @@ public final class Backfills implements AutoCloseable {
      * @param bytesPerSecond see {@link CopyPace.Limit}
      */
     public Backfills(
-            StoredBytesSurvey.Channel channel,
+            NodeRequests channel,
             Function<UUID, Optional<String>> addressOfDataDir,
             IntSupplier level,
             long bytesPerSecond,
@@ -186,14 +187,10 @@ public final class Backfills implements AutoCloseable {
     }
 
     /** They exist only while there is work, and are never interrupted: that would close files. */
-    static ScheduledThreadPoolExecutor threads(String job, Dir dir, int count) {
+    static ScheduledExecutorService threads(String job, Dir dir, int count) {
         String name = "mirach-" + job + "-" + dir.dataDir().toString().substring(0, 8);
-        ScheduledThreadPoolExecutor threads =
-                new ScheduledThreadPoolExecutor(count, new DefaultThreadFactory(name, true));
-        threads.setKeepAliveTime(10, TimeUnit.SECONDS);
-        threads.allowCoreThreadTimeOut(true);
-        threads.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-        return threads;
+        return Scheduler.timers(
+                count, Duration.ofSeconds(10), new DefaultThreadFactory(name, true));
     }
 
     /** Breaks off what is under way, and waits a while for it. */
@@ -201,10 +198,10 @@ public final class Backfills implements AutoCloseable {
     public void close() {
         List<Sides> all = List.copyOf(dirs.values());
         dirs.keySet().forEach(this::release);
-        long deadline = System.nanoTime() + END_NANOS;
+        long deadline = Scheduler.nanoTime() + END_NANOS;
         try {
             for (Sides sides : all) {
-                sides.receiver().awaitEnd(deadline - System.nanoTime());
+                sides.receiver().awaitEnd(deadline - Scheduler.nanoTime());
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -12,6 +12,7 @@ import io.mirach.model.Replica;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.LeaderView;
@@ -110,7 +111,11 @@ public final class Certification {
      */
     public void tend(ClusterImage image, ClusterSight sight) {
         underWay.values()
-                .removeIf(end -> end.isDone() && nanoTime.getAsLong() - end.join() >= REST_NANOS);
+                .removeIf(
+                        end ->
+                                end.isDone()
+                                        && nanoTime.getAsLong() - Scheduler.join(end)
+                                                >= REST_NANOS);
         for (PlacementGroup group : image.placementGroups().values()) {
             LeaderView view = sight.leaders().get(group.id());
             if (view == null || view.members().voters().isEmpty()) {

@@ -11,6 +11,7 @@ import io.mirach.model.Replica;
 import io.mirach.model.trust.Sha256;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.cluster.DigestPiece;
+import io.mirach.protocol.scheduler.Scheduler;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -141,7 +142,7 @@ final class Comparison {
                                 piece,
                                 this::seen)
                         .exceptionally(this::notOrdered);
-        then(found, () -> judge(found.join()));
+        then(found, () -> judge(Scheduler.join(found)));
     }
 
     private void seen(VerificationView piece) {

@@ -8,6 +8,7 @@ import io.mirach.model.Proof;
 import io.mirach.model.Proofs;
 import io.mirach.model.Replica;
 import io.mirach.protocol.cluster.DigestPiece;
+import io.mirach.protocol.scheduler.Scheduler;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -51,8 +52,8 @@ public final class Comparisons {
                         // All nodes and gateways hear of a cursor: about one a second in the
                         // cluster.
                         () -> TimeUnit.SECONDS.toNanos(running.get() - 1L),
-                        System::nanoTime,
-                        CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Runnable::run));
+                        Scheduler::nanoTime,
+                        Scheduler.delayed(1, TimeUnit.SECONDS));
     }
 
     /**

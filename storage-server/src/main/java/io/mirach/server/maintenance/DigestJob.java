@@ -1,6 +1,7 @@
 package io.mirach.server.maintenance;
 
 import io.mirach.protocol.cluster.DigestPiece;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.chunk.DamageListener;
 import io.mirach.server.chunk.DigestOrder;
 import io.mirach.server.cluster.ReplicaDigest;
@@ -35,7 +36,7 @@ final class DigestJob {
     // Confined to the thread that takes the steps.
     private final StateDigest digest = new StateDigest();
     private Optional<StatePiece> piece = Optional.empty();
-    long dueNanos = System.nanoTime();
+    long dueNanos = Scheduler.nanoTime();
     private long totalBlocks;
     private long damagedBlocks;
     private String firstDamage = "";

@@ -4,6 +4,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.chunk.DamageListener;
 import io.mirach.server.chunk.DigestOrder;
 import io.mirach.server.cluster.ReplicaDigest;
@@ -168,9 +169,7 @@ public final class Digests implements AutoCloseable {
             open.add(job);
             notifyAll();
             if (!works) {
-                Thread thread = new Thread(this::work, "mirach-digest-" + id);
-                thread.setDaemon(true);
-                thread.start();
+                Scheduler.start("mirach-digest-" + id, this::work);
                 works = true;
             }
             return true;
@@ -192,7 +191,7 @@ public final class Digests implements AutoCloseable {
                     job.giveUp("the disk is nearly full");
                     continue;
                 }
-                long now = System.nanoTime();
+                long now = Scheduler.nanoTime();
                 long lateNanos = Math.max(0, Math.min(now - job.dueNanos, SLACK_NANOS));
                 job.dueNanos =
                         now - lateNanos + (long) (1e9 * job.step(allocator) / pace.of(job.order));
@@ -219,11 +218,11 @@ public final class Digests implements AutoCloseable {
         private synchronized boolean awaitDue(DigestJob job) {
             try {
                 while (job.isRunning() && first().equals(Optional.of(job))) {
-                    long leftNanos = job.dueNanos - System.nanoTime();
+                    long leftNanos = job.dueNanos - Scheduler.nanoTime();
                     if (leftNanos <= 0) {
                         return true;
                     }
-                    TimeUnit.NANOSECONDS.timedWait(this, leftNanos);
+                    Scheduler.waitOn(this, leftNanos);
                 }
             } catch (InterruptedException e) {
                 stop();
@@ -237,8 +236,8 @@ public final class Digests implements AutoCloseable {
         }
 
         synchronized void awaitEnd(long untilNanos) throws InterruptedException {
-            while (works && untilNanos - System.nanoTime() > 0) {
-                TimeUnit.NANOSECONDS.timedWait(this, untilNanos - System.nanoTime());
+            while (works && untilNanos - Scheduler.nanoTime() > 0) {
+                Scheduler.waitOn(this, untilNanos - Scheduler.nanoTime());
             }
             if (works) {
                 LOG.warn("a digest in data dir {} takes long to break off", id);
@@ -251,7 +250,7 @@ public final class Digests implements AutoCloseable {
     public void close() {
         closed = true;
         dirs.values().forEach(Dir::stop);
-        long untilNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(END_SECONDS);
+        long untilNanos = Scheduler.nanoTime() + TimeUnit.SECONDS.toNanos(END_SECONDS);
         try {
             for (Dir dir : dirs.values()) {
                 dir.awaitEnd(untilNanos);

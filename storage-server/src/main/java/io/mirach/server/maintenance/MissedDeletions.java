@@ -9,6 +9,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.cluster.GroupOrder;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.chunk.HeldVolumes;
 import io.mirach.server.metadata.MetaRecovery;
 import io.mirach.server.metadata.MetaState;
@@ -159,7 +160,7 @@ public final class MissedDeletions {
             return false;
         }
         boolean rests =
-                last.clean().join()
+                Scheduler.join(last.clean())
                         && stuckSince.isEmpty()
                         && last.atNanos() - changedNanos >= AGAIN_NANOS;
         return now - last.atNanos() >= (rests ? REST_NANOS : AGAIN_NANOS)

@@ -1,11 +1,12 @@
 package io.mirach.server.maintenance;
 
+import io.mirach.client.transport.NodeRequests;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.ReplicaStatus;
-import io.mirach.server.cluster.StoredBytesSurvey;
 import io.mirach.server.maintenance.ReplicaDamage.BlockAddress;
 import io.netty.buffer.ByteBufAllocator;
 import java.time.Duration;
@@ -20,7 +21,7 @@ import java.util.function.Function;
 
 /** Asks the other replicas of a group for a block. Blocks. */
 record RepairPeers(
-        StoredBytesSurvey.Channel channel,
+        NodeRequests channel,
         Function<UUID, Optional<String>> addressOfDataDir,
         ByteBufAllocator allocator) {
     private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(5);
@@ -62,12 +63,14 @@ record RepairPeers(
         try {
             RepairMessages.Answer answer =
                     RepairMessages.decode(
-                            channel.request(
+                            Scheduler.get(
+                                    channel.request(
                                             node,
                                             Opcode.COPY_BLOCK,
                                             JsonBody.encode(ask, allocator),
-                                            ANSWER_TIMEOUT)
-                                    .get(2 * ANSWER_TIMEOUT.toSeconds(), TimeUnit.SECONDS));
+                                            ANSWER_TIMEOUT),
+                                    2 * ANSWER_TIMEOUT.toSeconds(),
+                                    TimeUnit.SECONDS));
             boolean other =
                     answer.copy()
                             .filter(

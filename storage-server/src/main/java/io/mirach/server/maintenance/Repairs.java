@@ -1,14 +1,15 @@
 package io.mirach.server.maintenance;
 
+import io.mirach.client.transport.NodeRequests;
 import io.mirach.model.LayerId;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.ReplicatedLog;
 import io.mirach.server.chunk.ChunkStateMachine;
 import io.mirach.server.chunk.DamageListener;
 import io.mirach.server.chunk.Repair;
-import io.mirach.server.cluster.StoredBytesSurvey;
 import io.mirach.server.cluster.observation.NodeHeartbeat;
 import io.mirach.server.maintenance.ReplicaDamage.BlockAddress;
 import io.mirach.server.store.copy.BlockCopy;
@@ -26,7 +27,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -68,30 +68,21 @@ public final class Repairs implements DamageListener, AutoCloseable {
     private final RepairPeers peers;
     private final ByteBufAllocator allocator;
     private final Map<UUID, ReplicaDamage> damages = new HashMap<>();
-    private final ScheduledExecutorService thread = thread("mirach-repair");
+    private final ScheduledExecutorService thread = Scheduler.timer("mirach-repair");
     // Its own: two nodes that ask each other must not wait for each other.
-    private final ScheduledExecutorService sourceThread = thread("mirach-repair-source");
+    private final ScheduledExecutorService sourceThread = Scheduler.timer("mirach-repair-source");
 
     /**
      * @param addressOfDataDir the native address of the node that holds a data dir
      */
     public Repairs(
             Replicas replicas,
-            StoredBytesSurvey.Channel channel,
+            NodeRequests channel,
             Function<UUID, Optional<String>> addressOfDataDir,
             ByteBufAllocator allocator) {
         this.replicas = replicas;
         this.peers = new RepairPeers(channel, addressOfDataDir, allocator);
         this.allocator = allocator;
-    }
-
-    private static ScheduledExecutorService thread(String name) {
-        return Executors.newSingleThreadScheduledExecutor(
-                task -> {
-                    Thread made = new Thread(task, name);
-                    made.setDaemon(true);
-                    return made;
-                });
     }
 
     // ---- What is damaged ----
@@ -422,10 +413,10 @@ public final class Repairs implements DamageListener, AutoCloseable {
         }
         synchronized (this) {
             ReplicaDamage damage = damages.get(groupId);
-            if (damage == null || System.nanoTime() - damage.handOverFromNanos < 0) {
+            if (damage == null || Scheduler.nanoTime() - damage.handOverFromNanos < 0) {
                 return;
             }
-            damage.handOverFromNanos = System.nanoTime() + HAND_OVER_NANOS;
+            damage.handOverFromNanos = Scheduler.nanoTime() + HAND_OVER_NANOS;
         }
         held.log()
                 .transferLeadership(peer)
@@ -440,7 +431,7 @@ public final class Repairs implements DamageListener, AutoCloseable {
     private static Repair install(Held held, BlockCopy copy) throws InterruptedException {
         CompletableFuture<Repair> outcome = held.machine().repair(copy);
         try {
-            return outcome.get(APPLY_TIMEOUT_MS, TimeUnit.MILLISECONDS);
+            return Scheduler.get(outcome, APPLY_TIMEOUT_MS, TimeUnit.MILLISECONDS);
         } catch (ExecutionException e) {
             throw new IllegalStateException(e.getCause());
         } catch (TimeoutException e) {
@@ -471,15 +462,12 @@ public final class Repairs implements DamageListener, AutoCloseable {
 
     void stop() {
         // An interrupt waits for the read that it meets, and the disk may hang.
-        Thread stopping =
-                new Thread(
-                        () -> {
-                            thread.shutdownNow();
-                            sourceThread.shutdownNow();
-                        },
-                        "mirach-repair-stop");
-        stopping.setDaemon(true);
-        stopping.start();
+        Scheduler.start(
+                "mirach-repair-stop",
+                () -> {
+                    thread.shutdownNow();
+                    sourceThread.shutdownNow();
+                });
     }
 
     /** Waits for what is under way. */

@@ -2,6 +2,7 @@ package io.mirach.server.maintenance;
 
 import io.mirach.model.LayerId;
 import io.mirach.model.VolumeId;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.cluster.observation.NodeHeartbeat;
 import io.mirach.server.cluster.observation.NodeHeartbeat.Damage.Lost;
 import java.util.LinkedHashMap;
@@ -33,7 +34,7 @@ final class ReplicaDamage {
     boolean underWay;
     boolean retriesLost;
     long retryMs;
-    long handOverFromNanos = System.nanoTime();
+    long handOverFromNanos = Scheduler.nanoTime();
 
     /** Returns whether the block waited for a repair until now. */
     boolean lose(BlockAddress address, VolumeId volume) {

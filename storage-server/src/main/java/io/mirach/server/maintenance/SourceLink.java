@@ -4,6 +4,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.ReplicatedLog;
 import io.mirach.server.maintenance.BackfillMessages.AskNeed;
 import io.mirach.server.maintenance.BackfillMessages.Close;
@@ -115,7 +116,7 @@ final class SourceLink implements AutoCloseable {
                 throw BackfillJob.notYet("its group has a new leader");
             }
             try {
-                ByteBuf answer = coming.element().get(LOOK_MS, TimeUnit.MILLISECONDS);
+                ByteBuf answer = Scheduler.get(coming.element(), LOOK_MS, TimeUnit.MILLISECONDS);
                 coming.remove();
                 return answer;
             } catch (TimeoutException e) {

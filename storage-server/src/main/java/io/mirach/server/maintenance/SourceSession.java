@@ -1,5 +1,6 @@
 package io.mirach.server.maintenance;
 
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.raft.ReplicatedLog;
 import io.mirach.server.maintenance.BackfillMessages.Need;
@@ -28,7 +29,7 @@ final class SourceSession {
     private final Pages pages;
     private final ReplicatedLog.LogPin pin;
     private final ReadWriteLock use = new ReentrantReadWriteLock();
-    private volatile long usedNanos = System.nanoTime();
+    private volatile long usedNanos = Scheduler.nanoTime();
     private volatile long matchIndex = -1;
     private volatile boolean reading = true;
 
@@ -45,7 +46,7 @@ final class SourceSession {
             if (!reading) {
                 throw BackfillSource.ended();
             }
-            usedNanos = System.nanoTime();
+            usedNanos = Scheduler.nanoTime();
             return pages.read().apply(which);
         } finally {
             use.readLock().unlock();
@@ -58,7 +59,7 @@ final class SourceSession {
 
     /** As {@link Need#rank}; one whose receiver seems dead comes last. */
     int rank() {
-        return System.nanoTime() - usedNanos > STALLED_NANOS
+        return Scheduler.nanoTime() - usedNanos > STALLED_NANOS
                 ? Integer.MAX_VALUE
                 : Need.of(log.status(), replica, 0).rank();
     }
@@ -79,10 +80,10 @@ final class SourceSession {
             }
             if (match > matchIndex) {
                 matchIndex = match;
-                usedNanos = System.nanoTime();
+                usedNanos = Scheduler.nanoTime();
             }
         }
-        return System.nanoTime() - usedNanos < IDLE_NANOS;
+        return Scheduler.nanoTime() - usedNanos < IDLE_NANOS;
     }
 
     private static long bytesBehind(ReplicaStatus leader, long matchIndex) {
@@ -96,7 +97,7 @@ final class SourceSession {
         try {
             if (reading) {
                 reading = false;
-                usedNanos = System.nanoTime();
+                usedNanos = Scheduler.nanoTime();
                 pages.free().run();
             }
         } finally {

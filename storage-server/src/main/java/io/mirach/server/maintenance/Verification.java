@@ -4,6 +4,7 @@ import io.mirach.admin.VerificationView;
 import io.mirach.admin.VerificationView.Result;
 import io.mirach.admin.VerificationView.State;
 import io.mirach.admin.VerificationView.Verdict;
+import io.mirach.client.transport.NodeRequests;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
@@ -17,9 +18,9 @@ import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.DigestPiece;
 import io.mirach.protocol.cluster.GroupOrder;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.cluster.GroupOrders;
 import io.mirach.server.cluster.ReplicaDigest;
-import io.mirach.server.cluster.StoredBytesSurvey;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.netty.buffer.ByteBufAllocator;
 import java.time.Duration;
@@ -36,7 +37,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -59,7 +59,7 @@ public final class Verification {
     private static final long STILL_LIMIT_NANOS = TimeUnit.SECONDS.toNanos(60);
 
     private final Supplier<ClusterImage> image;
-    private final StoredBytesSurvey.Channel channel;
+    private final NodeRequests channel;
     private final NodeObservations seen;
     private final GroupOrders orders;
     private final ScheduledExecutorService thread;
@@ -70,7 +70,7 @@ public final class Verification {
      */
     public Verification(
             Supplier<ClusterImage> image,
-            StoredBytesSurvey.Channel channel,
+            NodeRequests channel,
             NodeObservations seen,
             GroupOrders orders,
             ScheduledExecutorService thread) {
@@ -160,7 +160,7 @@ public final class Verification {
     }
 
     static long drawId() {
-        return ThreadLocalRandom.current().nextLong(1, MAX_ID);
+        return Scheduler.random().nextLong(1, MAX_ID);
     }
 
     private Watch ofAll(PlacementGroup group) {
@@ -184,7 +184,7 @@ public final class Verification {
         private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
         // One look at a time.
         private Optional<VerificationView> last = Optional.empty();
-        private long movedNanos = System.nanoTime();
+        private long movedNanos = Scheduler.nanoTime();
         private long pauseMs = FIRST_LOOK_MS;
 
         Watch(PlacementGroup group, List<Replica> replicas, Optional<DigestPiece> piece) {
@@ -232,7 +232,7 @@ public final class Verification {
 
         private void seen(long order, Outcome found) {
             VerificationView view = found.view();
-            long now = System.nanoTime();
+            long now = Scheduler.nanoTime();
             // One that runs may wait for its turn.
             if (last.filter(view::equals).isEmpty() || any(view.replicas(), State.RUNNING)) {
                 movedNanos = now;

@@ -4,7 +4,6 @@ import io.mirach.client.routing.ClusterRouting;
 import io.mirach.client.routing.RoutingConfig;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.client.transport.NodeConnections;
-import io.mirach.client.transport.TransportConfig;
 import io.mirach.model.StorageNode;
 import io.mirach.protocol.Frame;
 import io.mirach.protocol.cluster.Hello;
@@ -14,6 +13,7 @@ import io.mirach.server.metadata.MetaGeneration;
 import io.mirach.server.node.forming.NodeSecurity;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Supplier;
 
 /**
  * How a node finds and reaches the others. Thread-safe.
@@ -39,11 +39,20 @@ record ClusterLinks(
             StorageNode self,
             ClusterMap map,
             EventLoops loops,
-            NodeSecurity security) {
+            NodeSecurity security,
+            NodeEnvironment environment) {
         NodeAddresses addresses = new NodeAddresses(map::topology);
         addresses.told(self);
         UUID metaGroupId = map.topology().metaGroupId();
-        NodeConnections connections = connect(clusterId, metaGroupId, self, loops, security);
+        Supplier<NodeConnections> connect =
+                () ->
+                        environment.connect(
+                                loops,
+                                security.credentials(),
+                                self.name(),
+                                clusterId,
+                                generationOf(metaGroupId));
+        NodeConnections connections = connect.get();
         ClusterRouting routing =
                 new ClusterRouting(
                         addresses::image, connections, loops.next(), RoutingConfig.DEFAULT);
@@ -53,23 +62,9 @@ record ClusterLinks(
                 map,
                 addresses,
                 connections,
-                connect(clusterId, metaGroupId, self, loops, security),
+                connect.get(),
                 routing,
                 security);
-    }
-
-    private static NodeConnections connect(
-            UUID clusterId,
-            UUID metaGroupId,
-            StorageNode self,
-            EventLoops loops,
-            NodeSecurity security) {
-        return new NodeConnections(
-                loops,
-                TransportConfig.DEFAULT.with(security.credentials()),
-                self.name(),
-                () -> Optional.of(clusterId),
-                generationOf(metaGroupId));
     }
 
     private static Optional<Long> generationOf(UUID metaGroupId) {

@@ -11,9 +11,9 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.Peer;
 import io.mirach.raft.RaftGroupMembers;
-import io.mirach.raft.RaftHost;
 import io.mirach.server.admin.AdminServer;
 import io.mirach.server.admin.ClusterAdmin;
 import io.mirach.server.admin.health.RollCall;
@@ -40,8 +40,6 @@ import io.mirach.server.recovery.GenerationWatch;
 import io.mirach.server.store.StoreMemory;
 import io.mirach.server.telemetry.NodeMetrics;
 import io.mirach.server.telemetry.ReplicaMetrics;
-import io.mirach.server.transport.NativeServer;
-import io.mirach.server.transport.NativeServerConfig;
 import io.mirach.server.transport.RequestHandler;
 import java.io.IOException;
 import java.time.Duration;
@@ -95,7 +93,7 @@ public final class ClusterMember implements AutoCloseable {
             NodeIdentity identity,
             NodeSecurity security,
             NodeMetrics metrics,
-            RaftHost.FailureListener failureListener,
+            NodeEnvironment environment,
             Deque<Runnable> opened)
             throws IOException {
         this.identity = identity;
@@ -103,10 +101,10 @@ public final class ClusterMember implements AutoCloseable {
         StorageNode self = identity.asStorageNode();
         UUID clusterId = identity.membership().orElseThrow().clusterId();
         opened.push(threads::close);
-        EventLoops loops = EventLoops.start("mirach-io", config.eventLoops());
+        EventLoops loops = environment.startLoops(config.eventLoops());
         opened.push(loops::close);
         ClusterMap map = MapCache.open(identity, threads.node, threads.map);
-        this.links = ClusterLinks.open(clusterId, self, map, loops, security);
+        this.links = ClusterLinks.open(clusterId, self, map, loops, security, environment);
         opened.push(links::close);
 
         this.replicas = new ReplicaServices(config, identity::level, links, threads, metrics);
@@ -128,7 +126,14 @@ public final class ClusterMember implements AutoCloseable {
         StoreMemory memory =
                 new StoreMemory(config.store(), identity.disks().roster().dirs().size());
         metrics.showMemory(memory::usedBytes);
-        DirKeeper keeper = replicas.open(identity, memory, metaServices, failureListener, opened);
+        DirKeeper keeper =
+                replicas.open(
+                        identity,
+                        memory,
+                        metaServices,
+                        environment.raft(),
+                        environment.failureListener(),
+                        opened);
         this.hosted = replicas.groups().orElseThrow();
         this.newDirs = new NewDirs(config, identity, keeper::hasFailed);
         this.heartbeats =
@@ -140,7 +145,7 @@ public final class ClusterMember implements AutoCloseable {
                         config.name(),
                         heartbeats::unansweredMs,
                         links.connections()::request,
-                        () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
+                        () -> TimeUnit.NANOSECONDS.toMillis(Scheduler.nanoTime()));
         heartbeats.onAnswer(reply -> rollCall.heardByLeader(reply.lastSeenMs()));
         this.forwarding =
                 new LeaderForwarding(
@@ -150,8 +155,13 @@ public final class ClusterMember implements AutoCloseable {
                         identity::level,
                         security.credentials(),
                         threads.forwarding);
-        NativeServer nativeServer = startNative(config, loops, metrics);
-        opened.push(nativeServer::close);
+        opened.push(
+                environment.listen(
+                        config.nativeAddress(),
+                        loops,
+                        handlers(metrics),
+                        () -> links.hello(config.name()),
+                        security.authenticator()));
         metrics.showReplicas(
                 () ->
                         new ReplicaMetrics.Observed(
@@ -174,13 +184,12 @@ public final class ClusterMember implements AutoCloseable {
             NodeIdentity identity,
             NodeSecurity security,
             NodeMetrics metrics,
-            RaftHost.FailureListener failureListener)
+            NodeEnvironment environment)
             throws IOException {
         Deque<Runnable> opened = new ArrayDeque<>();
         ClusterMember member;
         try {
-            member =
-                    new ClusterMember(config, identity, security, metrics, failureListener, opened);
+            member = new ClusterMember(config, identity, security, metrics, environment, opened);
         } catch (IOException | RuntimeException e) {
             opened.forEach(Runnable::run);
             throw e;
@@ -200,7 +209,7 @@ public final class ClusterMember implements AutoCloseable {
                 Recorder.INTERVAL,
                 () -> metaServices.recorder().tick(meta.leads()));
         MetaMembership membership =
-                new MetaMembership(identity.asStorageNode().name(), System::nanoTime);
+                new MetaMembership(identity.asStorageNode().name(), Scheduler::nanoTime);
         new MapFollowing(
                         links.map(),
                         links.addresses(),
@@ -221,8 +230,7 @@ public final class ClusterMember implements AutoCloseable {
         return hosted.awaitsMap() ? MapFollowing.Need.TOPOLOGY_AT_ONCE : MapFollowing.Need.TOPOLOGY;
     }
 
-    private NativeServer startNative(NodeConfig config, EventLoops loops, NodeMetrics metrics)
-            throws IOException {
+    private Map<Opcode, RequestHandler> handlers(NodeMetrics metrics) {
         Map<Opcode, RequestHandler> handlers = new EnumMap<>(replicas.startHandlers());
         handlers.putAll(metaServices.handlers(links.security().refusals()));
         handlers.replaceAll(securityServices::guarded);
@@ -231,12 +239,7 @@ public final class ClusterMember implements AutoCloseable {
         handlers.putAll(recovery.handlers());
         handlers.putAll(metaServices.recorder().handlers(metrics::takeLoad));
         handlers.putAll(replicas.leaseHandlers());
-        return NativeServer.start(
-                NativeServerConfig.at(config.nativeAddress()),
-                loops,
-                handlers,
-                () -> links.hello(config.name()),
-                links.security().authenticator());
+        return handlers;
     }
 
     /** Tells the replicas where their peers are, now and whenever that may have changed. */
@@ -295,13 +298,13 @@ public final class ClusterMember implements AutoCloseable {
         }
     }
 
-    private void log(MetaCommand command) {
+    void log(MetaCommand command) {
         await(meta.change(command, FORM_TIMEOUT).thenApply(MetaReply::orThrow));
     }
 
     private static void await(CompletableFuture<?> done) {
         try {
-            done.join();
+            Scheduler.join(done);
         } catch (CompletionException e) {
             Throwable cause = FutureFailure.cause(e);
             if (cause instanceof MirachException known) {
@@ -347,7 +350,7 @@ public final class ClusterMember implements AutoCloseable {
     /** So that the groups pause for a moment, and not until an election. */
     private void handOver() {
         try {
-            hosted.handOver().get(HAND_OVER_SECONDS, TimeUnit.SECONDS);
+            Scheduler.get(hosted.handOver(), HAND_OVER_SECONDS, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException | TimeoutException e) {

@@ -6,6 +6,7 @@ import io.mirach.model.ClusterLevel;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.cluster.observation.HeartbeatReply;
 import io.mirach.server.cluster.observation.HeartbeatTimes;
@@ -24,7 +25,6 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -50,10 +50,9 @@ final class Heartbeats {
     private final Backfills backfills;
     private final MetaGroup meta;
     private final Supplier<ClusterImage> map;
-    private final ClusterWatch watch = new ClusterWatch(System::nanoTime);
-    private final ReportedReplicas reported =
-            new ReportedReplicas(ThreadLocalRandom.current().nextLong());
-    private final long run = ThreadLocalRandom.current().nextLong();
+    private final ClusterWatch watch = new ClusterWatch(Scheduler::nanoTime);
+    private final ReportedReplicas reported = new ReportedReplicas(Scheduler.random().nextLong());
+    private final long run = Scheduler.random().nextLong();
     private volatile Consumer<HeartbeatReply> listener = reply -> {};
     private final AtomicBoolean underWay = new AtomicBoolean();
     private volatile Optional<Answer> lastAnswer = Optional.empty();
@@ -101,7 +100,7 @@ final class Heartbeats {
                         .map(
                                 last ->
                                         TimeUnit.NANOSECONDS.toMillis(
-                                                System.nanoTime() - last.atNanos()))
+                                                Scheduler.nanoTime() - last.atNanos()))
                         .orElse(-1L);
         return isUnanswered() ? OptionalLong.of(ageMs) : OptionalLong.empty();
     }
@@ -111,7 +110,7 @@ final class Heartbeats {
                 TimeUnit.MILLISECONDS.toNanos(
                         HeartbeatTimes.quietMs(map.get().nodes().size()) + LATE_ANSWER_MS);
         return lastAnswer
-                .filter(last -> System.nanoTime() - last.atNanos() < staleNanos)
+                .filter(last -> Scheduler.nanoTime() - last.atNanos() < staleNanos)
                 .map(Answer::reply);
     }
 
@@ -128,8 +127,10 @@ final class Heartbeats {
         }
         try {
             return Optional.of(
-                    beat(whole(), LEADER_SEARCH)
-                            .get(LEADER_SEARCH.toMillis() + 1000, TimeUnit.MILLISECONDS)
+                    Scheduler.get(
+                                    beat(whole(), LEADER_SEARCH),
+                                    LEADER_SEARCH.toMillis() + 1000,
+                                    TimeUnit.MILLISECONDS)
                             .leaderHttpAddress());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -206,7 +207,7 @@ final class Heartbeats {
                                         : send(shortened(whole), deadline))
                 .thenApply(
                         reply -> {
-                            lastAnswer = Optional.of(new Answer(reply, System.nanoTime()));
+                            lastAnswer = Optional.of(new Answer(reply, Scheduler.nanoTime()));
                             watch.answered(reply, map.get());
                             groups.confirmed(reply.mapVersion());
                             return reply;

@@ -1,31 +1,33 @@
 package io.mirach.server.node;
 
+import io.mirach.protocol.scheduler.Scheduler;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /** The threads for a cluster member's work beside the data path. Thread-safe. */
 final class MemberThreads implements AutoCloseable {
     private static final long END_SECONDS = 5;
 
-    final ScheduledThreadPoolExecutor map = thread("mirach-map");
-    final ScheduledThreadPoolExecutor node = thread("mirach-node");
-    final ScheduledThreadPoolExecutor reconcile = thread("mirach-reconcile");
-    final ScheduledThreadPoolExecutor count = thread("mirach-count");
-    final ScheduledThreadPoolExecutor keys = thread("mirach-keys");
-    final ScheduledThreadPoolExecutor history = thread("mirach-history");
+    final ScheduledExecutorService map = thread("mirach-map");
+    final ScheduledExecutorService node = thread("mirach-node");
+    final ScheduledExecutorService reconcile = thread("mirach-reconcile");
+    final ScheduledExecutorService count = thread("mirach-count");
+    final ScheduledExecutorService keys = thread("mirach-keys");
+    final ScheduledExecutorService history = thread("mirach-history");
     final ExecutorService forwarding =
-            Executors.newFixedThreadPool(2, new DefaultThreadFactory("mirach-forward", true));
+            Scheduler.workers(
+                    2,
+                    Duration.ofMinutes(1),
+                    new LinkedBlockingQueue<>(),
+                    new DefaultThreadFactory("mirach-forward", true));
 
-    private static ScheduledThreadPoolExecutor thread(String name) {
-        ScheduledThreadPoolExecutor thread =
-                new ScheduledThreadPoolExecutor(1, new DefaultThreadFactory(name, true));
-        thread.setRemoveOnCancelPolicy(true);
-        thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-        return thread;
+    private static ScheduledExecutorService thread(String name) {
+        return Scheduler.timer(new DefaultThreadFactory(name, true));
     }
 
     /** Interrupts them and does not wait. */

@@ -3,6 +3,7 @@ package io.mirach.server.node;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.StorageNode;
 import io.mirach.protocol.Opcode;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.RoleChange;
 import io.mirach.server.admin.ClusterAdmin;
 import io.mirach.server.cluster.AttachmentTerms;
@@ -75,8 +76,9 @@ final class MetaServices implements MetadataStateMachine.Listener {
         this.keys = threads.keys;
         this.meta = meta;
         this.observations =
-                new NodeObservations(System::nanoTime, () -> links.map().topology().nodes().size());
-        this.terms = new AttachmentTerms(config.attachmentTerm(), System::nanoTime);
+                new NodeObservations(
+                        Scheduler::nanoTime, () -> links.map().topology().nodes().size());
+        this.terms = new AttachmentTerms(config.attachmentTerm(), Scheduler::nanoTime);
         GroupOrders groupOrders = new GroupOrders(links.routing());
         Verification verification =
                 new Verification(
@@ -88,14 +90,14 @@ final class MetaServices implements MetadataStateMachine.Listener {
         ProofLedger ledger = new ProofLedger(meta);
         this.comparisons = new Comparisons(verification, ledger, links.security().clock()::millis);
         Certification certification =
-                new Certification(comparisons::certify, observations, ledger, System::nanoTime);
+                new Certification(comparisons::certify, observations, ledger, Scheduler::nanoTime);
         this.scrubs =
                 new Scrubs(
                         comparisons::scrub,
                         observations,
                         meta::propose,
                         config.replication().scrubEvery(),
-                        System::nanoTime);
+                        Scheduler::nanoTime);
         this.survey = new StoredBytesSurvey(links.connections()::request, observations);
         this.recorder =
                 new Recorder(
@@ -107,7 +109,7 @@ final class MetaServices implements MetadataStateMachine.Listener {
                         threads.history);
         MissedDeletions missedDeletions =
                 new MissedDeletions(
-                        meta::state, groupOrders::volumes, groupOrders::log, System::nanoTime);
+                        meta::state, groupOrders::volumes, groupOrders::log, Scheduler::nanoTime);
         this.leadership =
                 new MetaLeadership(
                         observations,
@@ -115,7 +117,7 @@ final class MetaServices implements MetadataStateMachine.Listener {
                         certification,
                         scrubs,
                         missedDeletions,
-                        new SealTerms(System::nanoTime),
+                        new SealTerms(Scheduler::nanoTime),
                         config,
                         links.security().clock(),
                         () -> meta.state().level().inForce());

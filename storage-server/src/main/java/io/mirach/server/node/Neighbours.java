@@ -4,6 +4,7 @@ import io.mirach.admin.AdminClient;
 import io.mirach.admin.NodeView;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.cluster.map.NodeAddresses;
 import io.mirach.tls.Credentials;
 import java.time.Duration;
@@ -68,7 +69,7 @@ final class Neighbours {
                 NodeView node =
                         new AdminClient(List.of(endpoint), credentials, TIMEOUT, TIMEOUT).node();
                 if (node.clusterId().equals(Optional.of(clusterId))) {
-                    addresses.told(node.asNode(UUID::randomUUID));
+                    addresses.told(node.asNode(Scheduler::randomId));
                 }
             } catch (MirachException notThere) {
                 LOG.debug("{} does not say where it is", endpoint, notThere);

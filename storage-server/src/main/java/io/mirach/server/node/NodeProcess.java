@@ -69,7 +69,11 @@ public final class NodeProcess implements AutoCloseable, NodeControl {
             member =
                     Optional.of(
                             ClusterMember.start(
-                                    config, identity, security, metrics, failureListener));
+                                    config,
+                                    identity,
+                                    security,
+                                    metrics,
+                                    new NodeEnvironment(failureListener)));
         }
         admin =
                 Optional.of(
@@ -161,7 +165,11 @@ public final class NodeProcess implements AutoCloseable, NodeControl {
                 member =
                         Optional.of(
                                 ClusterMember.start(
-                                        config, identity, security, metrics, failureListener));
+                                        config,
+                                        identity,
+                                        security,
+                                        metrics,
+                                        new NodeEnvironment(failureListener)));
                 LOG.info(
                         "node {} belongs to cluster {} from now on",
                         config.name(),

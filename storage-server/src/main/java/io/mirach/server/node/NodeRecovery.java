@@ -11,6 +11,7 @@ import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.Peer;
 import io.mirach.server.admin.ClusterRecovery;
 import io.mirach.server.cluster.MetaGroup;
@@ -200,7 +201,7 @@ final class NodeRecovery implements ClusterRecovery {
             round.forEach(
                     (node, answer) -> {
                         try {
-                            found.answers().put(node, answer.join());
+                            found.answers().put(node, Scheduler.join(answer));
                             found.silent().remove(node);
                         } catch (CompletionException e) {
                             found.silent().put(node, failure(e));
@@ -259,12 +260,12 @@ final class NodeRecovery implements ClusterRecovery {
         identity.raiseNow(MetaRebuild.LEVEL);
         try {
             MetaSuccession.prepare(dir.path(), order);
-            dir.host()
-                    .succeed(
-                            links.metaGroupId(),
-                            order.metaGroupId(),
-                            new Peer(dir.id(), member(dir.id()).raftAddress()))
-                    .join();
+            Scheduler.join(
+                    dir.host()
+                            .succeed(
+                                    links.metaGroupId(),
+                                    order.metaGroupId(),
+                                    new Peer(dir.id(), member(dir.id()).raftAddress())));
         } catch (IOException | CompletionException e) {
             throw failure(e)
                     .withRemedy("start this node again; then: mirach cluster recover --dry-run");

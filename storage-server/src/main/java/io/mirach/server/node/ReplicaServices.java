@@ -1,6 +1,7 @@
 package io.mirach.server.node;
 
 import io.mirach.protocol.Opcode;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.RaftHost;
 import io.mirach.raft.ReadLease;
 import io.mirach.server.chunk.service.ChunkService;
@@ -40,7 +41,7 @@ final class ReplicaServices {
     private final ClusterLinks links;
     private final MemberThreads threads;
     private final NodeMetrics metrics;
-    private final PeerRoom peerRoom = new PeerRoom(System::nanoTime);
+    private final PeerRoom peerRoom = new PeerRoom(Scheduler::nanoTime);
     private final VolumeHeads heads;
     private final ChunkService chunks;
     private final NodeRepairs repairs;
@@ -91,6 +92,7 @@ final class ReplicaServices {
             NodeIdentity identity,
             StoreMemory memory,
             MetadataStateMachine.Listener metaListener,
+            RaftHost.Factory raft,
             RaftHost.FailureListener failureListener,
             Deque<Runnable> opened)
             throws IOException {
@@ -117,7 +119,8 @@ final class ReplicaServices {
                                 backfills,
                                 digests,
                                 metrics::stages,
-                                links.security().peers(links.map()::topology)));
+                                links.security().peers(links.map()::topology),
+                                raft));
         opened.push(
                 () -> {
                     keeper.close();
@@ -153,7 +156,7 @@ final class ReplicaServices {
         Map<Opcode, RequestHandler> handlers = new EnumMap<>(Opcode.class);
         handlers.putAll(chunks.handlers(metrics.volumes(links.map(), heads, threads.map)));
         handlers.putAll(new NodeAgent(hosted).handlers());
-        handlers.putAll(new StoredCounts(chunks, threads.count, System::nanoTime).handlers());
+        handlers.putAll(new StoredCounts(chunks, threads.count, Scheduler::nanoTime).handlers());
         handlers.putAll(backfills.handlers());
         handlers.putAll(digests.handlers());
         handlers.putAll(repairs.handlers());

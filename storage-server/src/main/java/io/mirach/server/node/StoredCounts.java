@@ -4,6 +4,7 @@ import io.mirach.model.PlacementGroupId;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.Opcode;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.chunk.ChunkStateMachine;
 import io.mirach.server.chunk.StoredCount;
 import io.mirach.server.chunk.service.ChunkService;
@@ -105,8 +106,8 @@ final class StoredCounts {
         CompletableFuture<Void> running = underWay.get(subject);
         if (running == null) {
             running =
-                    new CompletableFuture<Void>()
-                            .completeOnTimeout(null, WAIT_MS, TimeUnit.MILLISECONDS);
+                    Scheduler.completeOnTimeout(
+                            new CompletableFuture<Void>(), null, WAIT_MS, TimeUnit.MILLISECONDS);
             underWay.put(subject, running);
             long index = machine.get().appliedPosition().index();
             Counted begun = new Counted(machine.get(), index, nanoTime.getAsLong(), Map.of());
@@ -135,7 +136,8 @@ final class StoredCounts {
     private void step(Subject subject, Counted begun, StoredCount count) {
         long from = nanoTime.getAsLong();
         try {
-            if (chunks.readAside(subject.group(), begun.machine(), () -> countOn(count)).join()) {
+            if (Scheduler.join(
+                    chunks.readAside(subject.group(), begun.machine(), () -> countOn(count)))) {
                 ended(
                         subject,
                         Optional.of(

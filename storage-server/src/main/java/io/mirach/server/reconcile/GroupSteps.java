@@ -11,6 +11,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.cluster.ReplicaOrder;
 import io.mirach.server.cluster.observation.NodeObservations;
@@ -92,7 +93,7 @@ public final class GroupSteps implements GroupStep.Taker<CompletableFuture<Void>
                         .map(
                                 choice ->
                                         new NodeCommand.NewGroup(
-                                                UUID.randomUUID(),
+                                                Scheduler.randomId(),
                                                 choice.replicas(),
                                                 choice.preferredLeader()))
                         .toList();

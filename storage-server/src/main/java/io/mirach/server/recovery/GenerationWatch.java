@@ -1,11 +1,11 @@
 package io.mirach.server.recovery;
 
 import io.mirach.admin.NodeInitRequest;
+import io.mirach.client.transport.NodeRequests;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.StorageNode;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.Opcode;
-import io.mirach.server.cluster.StoredBytesSurvey;
 import io.mirach.server.cluster.map.NodeAddresses;
 import io.mirach.server.metadata.MetaGeneration;
 import io.mirach.server.transport.GenerationNotice;
@@ -42,7 +42,7 @@ public final class GenerationWatch {
 
     private final UUID metaGroupId;
     private final Supplier<ClusterImage> topology;
-    private final StoredBytesSurvey.Channel nodes;
+    private final NodeRequests nodes;
     private volatile Optional<Followed> newer = Optional.empty();
     private volatile boolean hasAsked;
     private volatile boolean shutOut;
@@ -51,8 +51,7 @@ public final class GenerationWatch {
     /**
      * @param metaGroupId the one with which this node has started
      */
-    public GenerationWatch(
-            UUID metaGroupId, Supplier<ClusterImage> topology, StoredBytesSurvey.Channel nodes) {
+    public GenerationWatch(UUID metaGroupId, Supplier<ClusterImage> topology, NodeRequests nodes) {
         this.metaGroupId = metaGroupId;
         this.topology = topology;
         this.nodes = nodes;

@@ -3,6 +3,7 @@ package io.mirach.server.security;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.model.trust.AuditRecord;
 import io.mirach.protocol.Json;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.metadata.AuditCommand;
 import io.mirach.server.metadata.AuditLog;
@@ -12,7 +13,6 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -35,8 +35,7 @@ public final class AuditFeed implements AutoCloseable {
     private final String node;
     private final MetaGroup meta;
     private final ScheduledExecutorService thread =
-            Executors.newSingleThreadScheduledExecutor(
-                    new DefaultThreadFactory("mirach-audit", true));
+            Scheduler.timer(new DefaultThreadFactory("mirach-audit", true));
     private boolean failing;
 
     public AuditFeed(NodeAddress daemon, String node, MetaGroup meta) {

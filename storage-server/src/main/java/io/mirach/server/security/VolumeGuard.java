@@ -13,6 +13,7 @@ import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.data.BlockUse;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.cluster.map.ClusterMap;
 import io.mirach.server.cluster.map.NodeAddresses;
@@ -130,7 +131,8 @@ public final class VolumeGuard {
         CompletableFuture<Void> allowed =
                 askMember(new Question(caller, use, false))
                         .exceptionallyCompose(doubt -> askLeader(new Question(caller, use, true)));
-        verdicts.put(asked, new Verdict(allowed, System.nanoTime(), mapVersion, caller.projects()));
+        verdicts.put(
+                asked, new Verdict(allowed, Scheduler.nanoTime(), mapVersion, caller.projects()));
         return allowed;
     }
 
@@ -138,7 +140,7 @@ public final class VolumeGuard {
     private boolean isRecent(Verdict known, Caller caller) {
         return known.mapVersion() == map.image().version()
                 && known.projects().equals(caller.projects())
-                && System.nanoTime() - known.atNanos() < SNAPSHOT_RIGHT_NANOS;
+                && Scheduler.nanoTime() - known.atNanos() < SNAPSHOT_RIGHT_NANOS;
     }
 
     private CompletableFuture<Void> askMember(Question question) {

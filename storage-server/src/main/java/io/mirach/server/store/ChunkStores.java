@@ -1,5 +1,6 @@
 package io.mirach.server.store;
 
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.LogPosition;
 import io.mirach.server.store.copy.StateImport;
 import io.mirach.server.store.failure.StoreException;
@@ -80,7 +81,7 @@ public final class ChunkStores implements AutoCloseable {
         this.freeSpace = freeSpace;
         this.rate =
                 new BackgroundRate(
-                        memory.config().reclaimBytesPerSecond(), freeSpace, System::nanoTime);
+                        memory.config().reclaimBytesPerSecond(), freeSpace, Scheduler::nanoTime);
         this.unreadable = new UnreadableFamilies(dir);
         List<ColumnFamilyDescriptor> descriptors = new ArrayList<>();
         List<String> names = FamilyNames.in(dir);
@@ -113,7 +114,7 @@ public final class ChunkStores implements AutoCloseable {
                 new SegmentFiles(
                         dir.resolve(SEGMENTS), () -> memory.segmentFilesBeside(rocksFiles));
         this.reclaimer = new SpaceReclaimer(dir);
-        this.cleaner = new DiskCleaner(reclaimer, freeSpace, System::currentTimeMillis);
+        this.cleaner = new DiskCleaner(reclaimer, freeSpace, Scheduler::wallTimeMs);
         try {
             dropLeftovers(names);
         } catch (IOException | RuntimeException e) {

@@ -1,6 +1,7 @@
 package io.mirach.server.store;
 
 import com.sun.management.UnixOperatingSystemMXBean;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.store.cache.ReadCache;
 import io.mirach.server.store.rocks.RocksLibrary;
 import io.mirach.server.store.segment.StripeRecords;
@@ -8,7 +9,6 @@ import java.lang.management.ManagementFactory;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -25,7 +25,8 @@ public final class StoreMemory implements AutoCloseable {
     private static final long FULL_CACHES =
             Math.max(1, Runtime.getRuntime().maxMemory() / 6 / (10 << 20));
     // The deletion of a layer looks at all of them.
-    private static final int MAX_STRIPE_RECORDS = 128 << 10;
+    private static final int MAX_STRIPE_RECORDS =
+            Integer.getInteger("mirach.stripeRecords", 128 << 10);
     private static final long MIN_SHARE_BYTES = 1 << 20;
     // Segments are small: so many are 128 GiB of blocks.
     private static final int MAX_OPEN_SEGMENTS = 16 << 10;
@@ -60,13 +61,7 @@ public final class StoreMemory implements AutoCloseable {
         this.readCache = new ReadCache(config.readCacheBytes());
         this.dirs = dirs;
         this.maxDescriptors = maxDescriptors;
-        this.executor =
-                Executors.newSingleThreadScheduledExecutor(
-                        task -> {
-                            Thread thread = new Thread(task, "store-memory");
-                            thread.setDaemon(true);
-                            return thread;
-                        });
+        this.executor = Scheduler.timer("store-memory");
         executor.scheduleWithFixedDelay(
                 new FreedMemory()::giveBack, LOOK_SECONDS, LOOK_SECONDS, TimeUnit.SECONDS);
     }

@@ -4,6 +4,7 @@ import io.mirach.admin.StatusView;
 import io.mirach.metrics.ChangingGauges;
 import io.mirach.metrics.Metrics;
 import io.mirach.model.ClusterImage;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.CommandTimes;
 import io.mirach.raft.RaftMemory;
 import io.mirach.server.chunk.service.VolumeTimes;
@@ -31,7 +32,7 @@ public final class NodeMetrics implements AutoCloseable {
     private Optional<Metrics.Beans> beans = Optional.empty();
     private final Map<String, StageMetrics> stages = new ConcurrentHashMap<>();
     private volatile Supplier<List<LoadReport.Row>> served = List::of;
-    private long reportedNanos = System.nanoTime();
+    private long reportedNanos = Scheduler.nanoTime();
 
     public RequestMetrics requests() {
         return requests;
@@ -62,7 +63,7 @@ public final class NodeMetrics implements AutoCloseable {
     /** What this node has served since the last call. For one thread. */
     public LoadReport takeLoad(int maxRows) {
         long before = reportedNanos;
-        reportedNanos = System.nanoTime();
+        reportedNanos = Scheduler.nanoTime();
         return LoadReport.of(
                 (reportedNanos - before) / 1e9,
                 served.get(),

@@ -7,6 +7,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.transport.RequestHandler;
 import io.netty.buffer.ByteBuf;
 import java.util.Map;
@@ -65,17 +66,17 @@ public final class RequestMetrics {
     public RequestHandler measured(Opcode opcode, RequestHandler handler) {
         Measured measured = new Measured(opcode);
         return (caller, body) -> {
-            long begun = System.nanoTime();
+            long begun = Scheduler.nanoTime();
             CompletableFuture<ByteBuf> answer;
             try {
                 answer = handler.handle(caller, body);
             } catch (RuntimeException e) {
-                measured.count(outcome(e), System.nanoTime() - begun);
+                measured.count(outcome(e), Scheduler.nanoTime() - begun);
                 throw e;
             }
             answer.whenComplete(
                     (reply, failure) ->
-                            measured.count(outcome(failure), System.nanoTime() - begun));
+                            measured.count(outcome(failure), Scheduler.nanoTime() - begun));
             return answer;
         };
     }

@@ -4,6 +4,7 @@ import com.codahale.metrics.Counter;
 import com.codahale.metrics.Timer;
 import io.mirach.metrics.Metrics;
 import io.mirach.model.VolumeId;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.chunk.service.VolumeTimes;
 import io.mirach.server.history.LoadReport;
 import io.mirach.server.history.Tally;
@@ -63,7 +64,7 @@ final class VolumeMetrics implements VolumeTimes {
             }
             known = made.get();
         }
-        known.time().update(System.nanoTime() - begunNanos, TimeUnit.NANOSECONDS);
+        known.time().update(Scheduler.nanoTime() - begunNanos, TimeUnit.NANOSECONDS);
         known.bytes().inc(bytes);
     }
 
@@ -75,9 +76,7 @@ final class VolumeMetrics implements VolumeTimes {
                     id,
                     ask(List.of(id))
                             .exceptionallyAsync(
-                                    failure -> null,
-                                    CompletableFuture.delayedExecutor(
-                                            1, TimeUnit.SECONDS, Runnable::run)));
+                                    failure -> null, Scheduler.delayed(1, TimeUnit.SECONDS)));
         }
         return Optional.ofNullable(names.get(id))
                 .map(

@@ -1,5 +1,6 @@
 package io.mirach.server.time;
 
+import io.mirach.client.transport.NodeRequests;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Replica;
 import io.mirach.model.StorageNode;
@@ -33,12 +34,6 @@ public final class ClockExchange {
     // Nodes outside the meta group may be hundreds, and let nothing expire but tokens.
     private static final int OUTSIDER_TICKS = 30;
 
-    /** Sends a request to a native address. Takes the body; the caller owns the reply. */
-    public interface Nodes {
-        CompletableFuture<ByteBuf> request(
-                String address, Opcode opcode, ByteBuf body, Duration timeout);
-    }
-
     /**
      * The request READ_CLOCK.
      *
@@ -49,7 +44,7 @@ public final class ClockExchange {
     private final String self;
     private final ClusterClock clock;
     private final Supplier<ClusterImage> topology;
-    private final Nodes nodes;
+    private final NodeRequests nodes;
     // They cannot tell their time, and have no vote.
     private final Set<String> olderReleases = ConcurrentHashMap.newKeySet();
     // Confined to the thread that ticks.
@@ -57,7 +52,7 @@ public final class ClockExchange {
     private long toldAheadMs;
 
     public ClockExchange(
-            String self, ClusterClock clock, Supplier<ClusterImage> topology, Nodes nodes) {
+            String self, ClusterClock clock, Supplier<ClusterImage> topology, NodeRequests nodes) {
         this.self = self;
         this.clock = clock;
         this.topology = topology;

@@ -1,5 +1,6 @@
 package io.mirach.server.time;
 
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.time.AgreedTime.State;
 import java.time.Clock;
 import java.time.Duration;
@@ -134,7 +135,8 @@ public final class ClusterClock extends Clock {
      * the time is this node's alone.
      */
     public CompletableFuture<@Nullable Void> started() {
-        return firstVote.completeOnTimeout(null, 2 * PRECISION_MS, TimeUnit.MILLISECONDS);
+        return Scheduler.completeOnTimeout(
+                firstVote, null, 2 * PRECISION_MS, TimeUnit.MILLISECONDS);
     }
 
     /** By node: how far its wall clock is ahead, negative if behind. Without those that agree. */

@@ -7,6 +7,7 @@ import io.mirach.model.PlacementGroupId;
 import io.mirach.model.ReplicaSet;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.Stalls;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.util.concurrent.EventExecutor;
@@ -17,7 +18,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 
@@ -47,7 +47,7 @@ public final class ClusterRouting {
             NodeConnections connections,
             EventExecutor timer,
             RoutingConfig config) {
-        this(image, connections, timer, config, () -> ThreadLocalRandom.current().nextDouble());
+        this(image, connections, timer, config, () -> Scheduler.random().nextDouble());
     }
 
     ClusterRouting(

@@ -9,6 +9,7 @@ import io.mirach.model.Replica;
 import io.mirach.model.ReplicaSet;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.netty.buffer.ByteBuf;
 import io.netty.util.concurrent.EventExecutor;
 import java.time.Duration;
@@ -78,7 +79,7 @@ public final class LeaderRouter {
 
     private static final class Call {
         final RoutedRequest request;
-        final long begunNanos = System.nanoTime();
+        final long begunNanos = Scheduler.nanoTime();
         final long deadlineNanos;
         final boolean hasDeadline;
         final CompletableFuture<ByteBuf> result = new CompletableFuture<>();
@@ -96,7 +97,7 @@ public final class LeaderRouter {
         }
 
         long leftNanos() {
-            return hasDeadline ? deadlineNanos - System.nanoTime() : Long.MAX_VALUE;
+            return hasDeadline ? deadlineNanos - Scheduler.nanoTime() : Long.MAX_VALUE;
         }
     }
 
@@ -160,7 +161,7 @@ public final class LeaderRouter {
 
     /** For how long the oldest call has waited that had to be sent again; zero if there is none. */
     Duration longestWait() {
-        long now = System.nanoTime();
+        long now = Scheduler.nanoTime();
         return Duration.ofNanos(
                 repeated.stream().mapToLong(call -> now - call.begunNanos).max().orElse(0));
     }
@@ -190,7 +191,7 @@ public final class LeaderRouter {
                 if (!isScout) {
                     isScout = true;
                     scout = call;
-                    searchStartedNanos = System.nanoTime();
+                    searchStartedNanos = Scheduler.nanoTime();
                     warned = false;
                 }
                 target = nextToTry(call, targets);
@@ -331,7 +332,7 @@ public final class LeaderRouter {
             }
             if (scout == call
                     && !warned
-                    && System.nanoTime() - searchStartedNanos > WARN_AFTER_NANOS) {
+                    && Scheduler.nanoTime() - searchStartedNanos > WARN_AFTER_NANOS) {
                 warned = true;
                 warn = true;
             }

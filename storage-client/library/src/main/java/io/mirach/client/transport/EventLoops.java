@@ -55,6 +55,11 @@ public final class EventLoops implements AutoCloseable {
                 config.busyPoll() ? BusyPoll::new : DefaultSelectStrategyFactory.INSTANCE);
     }
 
+    /** Event loops that the caller has made, and that do not use epoll. */
+    public static EventLoops of(EventLoopGroup group) {
+        return new EventLoops(group, false);
+    }
+
     private static EventLoops start(String name, int threads, SelectStrategyFactory waiting) {
         boolean epoll = Epoll.isAvailable();
         IoHandlerFactory io = epoll ? SteadyEpoll.newFactory(waiting) : NioIoHandler.newFactory();

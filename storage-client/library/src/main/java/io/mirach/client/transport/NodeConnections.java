@@ -25,9 +25,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Connections to nodes, made when something is to be sent and made again when they broke. An event
  * loop that reads or writes blocks has its own to each node, so that no request changes threads.
- * All else shares one per node. Thread-safe; never blocks.
+ * All else shares one per node. Thread-safe; never blocks. Only the simulation extends it.
  */
-public final class NodeConnections implements AutoCloseable {
+public class NodeConnections implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeConnections.class);
 
     // An address that cannot be reached is tried no more often than this, however many ask.

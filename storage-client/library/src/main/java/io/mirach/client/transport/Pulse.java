@@ -1,5 +1,6 @@
 package io.mirach.client.transport;
 
+import io.mirach.protocol.scheduler.Scheduler;
 import java.time.Duration;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -22,7 +23,7 @@ public final class Pulse {
 
     /** Shortens a pause so that it ends on the grid. One of two steps or less stays as it is. */
     public static Duration shorten(Duration pause) {
-        return Duration.ofMillis(shortenedMs(pause.toMillis(), System.currentTimeMillis()));
+        return Duration.ofMillis(shortenedMs(pause.toMillis(), Scheduler.wallTimeMs()));
     }
 
     static long shortenedMs(long pauseMs, long nowMs) {

@@ -15,6 +15,7 @@ import io.mirach.model.trust.Role;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.admin.http.Exchange;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.backup.Dispatch;
@@ -53,11 +54,11 @@ public final class BackupDesk {
         Exchange.endWithCaller();
         List<JobId> cancelled = dispatch.heard(request);
         long endNanos =
-                System.nanoTime()
+                Scheduler.nanoTime()
                         + TimeUnit.MILLISECONDS.toNanos(
                                 backups().stores().isEmpty() ? IDLE_POLL_MS : POLL_MS);
         while (true) {
-            long leftMs = TimeUnit.NANOSECONDS.toMillis(endNanos - System.nanoTime());
+            long leftMs = TimeUnit.NANOSECONDS.toMillis(endNanos - Scheduler.nanoTime());
             CompletableFuture<?> news = dispatch.news(Math.max(1, leftMs));
             List<WorkView.Given> jobs =
                     MetaLeader.join(dispatch.jobs(request.worker()), MetaLeader.CHANGE_TIMEOUT_MS);
@@ -196,8 +197,11 @@ public final class BackupDesk {
     /** Whether it ends within a second. */
     static boolean awaits(CompletableFuture<?> future) {
         return MetaLeader.join(
-                future.handle((result, failure) -> true)
-                        .completeOnTimeout(false, POLL_MS, TimeUnit.MILLISECONDS),
+                Scheduler.completeOnTimeout(
+                        future.handle((result, failure) -> true),
+                        false,
+                        POLL_MS,
+                        TimeUnit.MILLISECONDS),
                 MetaLeader.CHANGE_TIMEOUT_MS);
     }
 

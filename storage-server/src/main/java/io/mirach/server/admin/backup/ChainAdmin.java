@@ -13,6 +13,7 @@ import io.mirach.model.backup.BackupId;
 import io.mirach.model.backup.BackupStore;
 import io.mirach.model.backup.Problem;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.admin.volume.NamedVolume;
 import io.mirach.server.backup.BackupPlan;
 import io.mirach.server.metadata.backup.BackupChange;
@@ -91,7 +92,7 @@ public final class ChainAdmin {
                                 request.rules(),
                                 request.newChain(),
                                 desk.time().toSchedule(),
-                                UUID.randomUUID()));
+                                Scheduler.randomId()));
         return ordered(Stream.ofNullable(desk.backups().schedules().get(id)).toList());
     }
 

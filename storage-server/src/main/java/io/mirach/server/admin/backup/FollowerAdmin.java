@@ -20,6 +20,7 @@ import io.mirach.model.backup.BackupStore;
 import io.mirach.model.backup.SavedVolume;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.backup.BackupPlan;
 import io.mirach.server.metadata.backup.BackupChange;
 import io.mirach.server.metadata.backup.Backups;
@@ -288,7 +289,7 @@ public final class FollowerAdmin {
         List<StandbyView.Member> members = desk.reports().standby(follower).volumes();
         desk.change(
                 new BackupChange.Promote(
-                        id, follower.numbers(), desk.time().toSchedule(), UUID.randomUUID()));
+                        id, follower.numbers(), desk.time().toSchedule(), Scheduler.randomId()));
         awaitOpen(id);
         return new PromotionView(members, caughtUp);
     }

@@ -17,6 +17,7 @@ import io.mirach.model.VolumeId;
 import io.mirach.model.trust.Role;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.admin.volume.NamedVolume;
 import io.mirach.server.cluster.AttachmentTerms;
@@ -122,7 +123,7 @@ public final class AccessAdmin {
      * or be dead. Then the gateway has to confirm the order.
      */
     private void awaitServed(Export export, Duration patience) {
-        long endNanos = System.nanoTime() + patience.toNanos();
+        long endNanos = Scheduler.nanoTime() + patience.toNanos();
         String gateway = export.gateway();
         String otherwise = "gateway " + gateway + " has not attached the volume";
         VolumeAccess ordered = leader.wholeImage().accessTo(export.volume());
@@ -131,7 +132,7 @@ public final class AccessAdmin {
         Predicate<Attachment> follows =
                 held -> ordered.attachment(held.epoch()).isEmpty() || isConfirmed(held, order);
         while (true) {
-            long leftMs = TimeUnit.NANOSECONDS.toMillis(endNanos - System.nanoTime());
+            long leftMs = TimeUnit.NANOSECONDS.toMillis(endNanos - Scheduler.nanoTime());
             CompletableFuture<Void> news =
                     observations.gatewayRuns().nextOf(gateway, Math.min(leftMs, LEADS_STILL_MS));
             if (live(leader.wholeImage(), export).filter(follows).isPresent()) {

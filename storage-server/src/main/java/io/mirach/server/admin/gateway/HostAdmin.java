@@ -11,6 +11,7 @@ import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.admin.http.IdempotencyKey;
 import io.mirach.server.admin.http.Paging;
 import io.mirach.server.admin.leader.ClusterReports;
@@ -25,7 +26,6 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.UUID;
 
 /** The admin API's part about host orders, on the meta leader. Blocks. Thread-safe. */
 public record HostAdmin(
@@ -106,7 +106,7 @@ public record HostAdmin(
                         request.mode(),
                         gateways,
                         request.addresses(),
-                        UUID.randomUUID(),
+                        Scheduler.randomId(),
                         request.force(),
                         service.expired(volume.id())),
                 revision);

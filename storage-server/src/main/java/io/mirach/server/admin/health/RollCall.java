@@ -3,10 +3,11 @@ package io.mirach.server.admin.health;
 import io.mirach.admin.ClusterView;
 import io.mirach.admin.NodeSummary;
 import io.mirach.admin.OutageView;
+import io.mirach.client.transport.NodeRequests;
 import io.mirach.model.trust.Caller;
 import io.mirach.model.trust.Permission;
 import io.mirach.protocol.Opcode;
-import io.mirach.server.cluster.StoredBytesSurvey;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.netty.buffer.Unpooled;
 import java.time.Duration;
 import java.util.List;
@@ -35,7 +36,7 @@ public final class RollCall {
 
     private final String self;
     private final Supplier<OptionalLong> leaderSilentMs;
-    private final StoredBytesSurvey.Channel channel;
+    private final NodeRequests channel;
     private final LongSupplier monotonicMs;
     private final Map<String, Long> answeredAtMs = new ConcurrentHashMap<>();
     // Guarded by this.
@@ -47,7 +48,7 @@ public final class RollCall {
     public RollCall(
             String self,
             Supplier<OptionalLong> leaderSilentMs,
-            StoredBytesSurvey.Channel channel,
+            NodeRequests channel,
             LongSupplier monotonicMs) {
         this.self = self;
         this.leaderSilentMs = leaderSilentMs;
@@ -68,7 +69,7 @@ public final class RollCall {
             return told;
         }
         long ageMs = silentMs.getAsLong();
-        Set<String> answering = currentRound(told.nodes()).join().answering();
+        Set<String> answering = Scheduler.join(currentRound(told.nodes())).answering();
         List<NodeSummary> nodes =
                 told.nodes().stream()
                         .map(node -> corrected(node, answering.contains(node.name())))
@@ -123,7 +124,8 @@ public final class RollCall {
                 round.filter(
                                 last ->
                                         !last.isDone()
-                                                || monotonicMs.getAsLong() - last.join().endedMs()
+                                                || monotonicMs.getAsLong()
+                                                                - Scheduler.join(last).endedMs()
                                                         < VALID_MS)
                         .or(() -> Optional.of(ping(nodes)));
         return round.orElseThrow();
@@ -133,12 +135,14 @@ public final class RollCall {
         Set<String> answering = ConcurrentHashMap.newKeySet();
         answering.add(self);
         answeredAtMs.put(self, monotonicMs.getAsLong());
-        return CompletableFuture.allOf(
-                        nodes.stream()
-                                .filter(node -> !node.name().equals(self))
-                                .map(node -> ping(node, answering))
-                                .toArray(CompletableFuture[]::new))
-                .orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+        return Scheduler.orTimeout(
+                        CompletableFuture.allOf(
+                                nodes.stream()
+                                        .filter(node -> !node.name().equals(self))
+                                        .map(node -> ping(node, answering))
+                                        .toArray(CompletableFuture[]::new)),
+                        TIMEOUT.toMillis(),
+                        TimeUnit.MILLISECONDS)
                 .handle((all, notAll) -> new Round(Set.copyOf(answering), monotonicMs.getAsLong()));
     }
 

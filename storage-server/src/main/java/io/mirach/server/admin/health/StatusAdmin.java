@@ -11,6 +11,7 @@ import io.mirach.model.Replica;
 import io.mirach.model.StorageNode;
 import io.mirach.model.Volume;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.admin.backup.BackupDesk;
 import io.mirach.server.admin.http.Paging;
 import io.mirach.server.admin.leader.ClusterReports;
@@ -142,11 +143,11 @@ public final class StatusAdmin {
 
     /** What would be left without a node, once its groups have told who their members are. */
     public List<Survival.Group> survival(String node) throws InterruptedException {
-        long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(SETTLING_MS);
+        long end = Scheduler.nanoTime() + TimeUnit.MILLISECONDS.toNanos(SETTLING_MS);
         while (true) {
             ClusterImage image = leader.readyImage();
             ClusterSight sight = outlook.sight(image);
-            if (System.nanoTime() - end > 0
+            if (Scheduler.nanoTime() - end > 0
                     || !Survival.awaitsNews(
                             image,
                             sight,
@@ -212,11 +213,11 @@ public final class StatusAdmin {
     public UpgradeView raiseLevel() throws InterruptedException {
         leader.awaitObserved();
         leader.awaitReady();
-        long begun = System.nanoTime();
+        long begun = Scheduler.nanoTime();
         long waitedMs = 0;
         while (waitedMs < HEARING_MS && upgrade.awaitsNews(waitedMs)) {
             observations.awaitNews(POLL_MS);
-            waitedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun);
+            waitedMs = TimeUnit.NANOSECONDS.toMillis(Scheduler.nanoTime() - begun);
         }
         MetaLeader.join(upgrade.begin(leader::order), MetaLeader.CHANGE_TIMEOUT_MS);
         return upgrade.view();

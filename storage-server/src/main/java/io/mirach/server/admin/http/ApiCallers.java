@@ -14,6 +14,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Shares;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.admin.console.Session;
 import io.mirach.server.admin.console.Sessions;
 import io.mirach.server.metadata.MetaReply;
@@ -246,7 +247,7 @@ public final class ApiCallers {
         Shares.Held place = places.unknownCredentials.take(Shares.Party.of(caller), 1);
         boolean reached;
         try (place) {
-            reached = authenticator.keyring().reaches(version, LAG).join();
+            reached = Scheduler.join(authenticator.keyring().reaches(version, LAG));
         }
         if (!reached) {
             throw new MirachException(

@@ -1,5 +1,6 @@
 package io.mirach.server.admin.http;
 
+import io.mirach.protocol.scheduler.Scheduler;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
@@ -51,7 +52,9 @@ final class BodyPieces implements Flow.Subscriber<List<ByteBuffer>>, AutoCloseab
     /** Closes the connection, unless the body has been read to its end. */
     @Override
     public void close() {
-        if (!wanted.isDone() || wanted.isCompletedExceptionally() || wanted.join().isPresent()) {
+        if (!wanted.isDone()
+                || wanted.isCompletedExceptionally()
+                || Scheduler.join(wanted).isPresent()) {
             subscription.thenAccept(Flow.Subscription::cancel);
         }
     }

@@ -7,6 +7,7 @@ import io.mirach.model.trust.Role;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Shares;
+import io.mirach.protocol.scheduler.Scheduler;
 import jakarta.servlet.Filter;
 import jakarta.servlet.ServletRequest;
 import jakarta.servlet.http.HttpServletRequest;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -47,7 +49,7 @@ public final class Exchange {
     private final Places places;
     private final ServletRequest request;
     private final HttpServletResponse response;
-    private final long begunNanos = System.nanoTime();
+    private final long begunNanos = Scheduler.nanoTime();
     private final List<Shares.Held> memory = new ArrayList<>();
     private Shares.Party party = Shares.Party.at("");
     private Optional<Shares.Held> place = Optional.empty();
@@ -180,18 +182,18 @@ public final class Exchange {
      * place for one among the waiting. It fails with UNKNOWN_OUTCOME if it {@link #endWithCaller
      * ends with its caller}, who has hung up.
      */
-    public static <T> T await(Future<T> future, long timeoutMs)
+    public static <T> T await(CompletableFuture<T> future, long timeoutMs)
             throws InterruptedException, ExecutionException, TimeoutException {
-        long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
+        long endNanos = Scheduler.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
         Exchange exchange = CURRENT.get();
-        while (exchange != null && endNanos - System.nanoTime() > LOOK_NANOS) {
+        while (exchange != null && endNanos - Scheduler.nanoTime() > LOOK_NANOS) {
             try {
-                return future.get(LOOK_NANOS, TimeUnit.NANOSECONDS);
+                return Scheduler.get(future, LOOK_NANOS, TimeUnit.NANOSECONDS);
             } catch (TimeoutException notYet) {
                 exchange.goesOnWaiting();
             }
         }
-        return future.get(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+        return Scheduler.get(future, endNanos - Scheduler.nanoTime(), TimeUnit.NANOSECONDS);
     }
 
     private void goesOnWaiting() {
@@ -204,7 +206,7 @@ public final class Exchange {
         }
         if (endsWithCaller
                 && !outlastsCaller
-                && System.nanoTime() - begunNanos > HALF_CLOSED_NANOS
+                && Scheduler.nanoTime() - begunNanos > HALF_CLOSED_NANOS
                 && hasHungUp()) {
             throw new MirachException(
                     ErrorCode.UNKNOWN_OUTCOME,

@@ -9,6 +9,7 @@ import io.mirach.model.DataDir;
 import io.mirach.model.StorageNode;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.admin.leader.DiskReports;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.admin.leader.Outlook;
@@ -63,8 +64,10 @@ public final class DiskAdmin {
         }
         DataDir dir = new DiskClient(leader.clientOf(node.httpAddress())).prepare(request);
         leader.change(new DiskCommand.AddDisk(name, dir, request.path()));
-        long end = System.nanoTime() + OPENING_NANOS;
-        while (!hasOpened(name, dir.id()) && leader.isThisNode() && System.nanoTime() - end < 0) {
+        long end = Scheduler.nanoTime() + OPENING_NANOS;
+        while (!hasOpened(name, dir.id())
+                && leader.isThisNode()
+                && Scheduler.nanoTime() - end < 0) {
             seen.awaitNews(POLL_MS);
         }
         return reports().of(node(name), dir.id());

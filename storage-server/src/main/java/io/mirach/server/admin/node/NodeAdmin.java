@@ -20,6 +20,7 @@ import io.mirach.model.PlacementGroupId;
 import io.mirach.model.StorageNode;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.admin.health.Advice;
 import io.mirach.server.admin.health.StatusAdmin;
 import io.mirach.server.admin.leader.MetaLeader;
@@ -86,7 +87,7 @@ public final class NodeAdmin {
         StorageNode node =
                 known != null && joins && (view.initialised() || isOffered(known, view))
                         ? known
-                        : view.asNode(UUID::randomUUID);
+                        : view.asNode(Scheduler::randomId);
         if (!node.equals(known)) {
             leader.change(
                     new NodeCommand.AddNode(node, known == null ? List.of() : known.dataDirs()));

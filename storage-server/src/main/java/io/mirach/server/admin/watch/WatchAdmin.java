@@ -23,6 +23,7 @@ import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeTable;
 import io.mirach.model.trust.Permission;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.admin.health.StatusAdmin;
 import io.mirach.server.admin.health.VolumeHealth;
 import io.mirach.server.admin.leader.MetaLeader;
@@ -206,7 +207,7 @@ public record WatchAdmin(
                         volumes, due -> survey.take(whole, due, due.size() <= MOST_COUNTED_ALONE));
         // The copy ends the wait, and not the count.
         MetaLeader.join(
-                counted.copy().completeOnTimeout(null, waitMs, TimeUnit.MILLISECONDS),
+                Scheduler.completeOnTimeout(counted.copy(), null, waitMs, TimeUnit.MILLISECONDS),
                 MetaLeader.SURVEY_TIMEOUT_MS);
     }
 

@@ -24,6 +24,7 @@ import io.mirach.protocol.data.WriteRequest;
 import io.mirach.protocol.data.WriteRequestCodec;
 import io.mirach.protocol.data.ZeroRequest;
 import io.mirach.protocol.data.ZeroRequestCodec;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.ReplicatedLog;
 import io.mirach.server.chunk.ChunkCommandCodec;
 import io.mirach.server.chunk.ChunkReply;
@@ -191,7 +192,7 @@ public final class ChunkService implements AutoCloseable {
     // What is timed is noted where the answer is made: a stage of its own would cost each request.
 
     private CompletableFuture<ByteBuf> write(WriteRequest request, VolumeTimes times) {
-        long begunNanos = System.nanoTime();
+        long begunNanos = Scheduler.nanoTime();
         VolumeId volume = request.identity().volume();
         int bytes = request.data().readableBytes();
         return write(request)
@@ -203,7 +204,7 @@ public final class ChunkService implements AutoCloseable {
     }
 
     private CompletableFuture<ByteBuf> zero(ZeroRequest request, VolumeTimes times) {
-        long begunNanos = System.nanoTime();
+        long begunNanos = Scheduler.nanoTime();
         return zero(request)
                 .thenApply(
                         done -> {
@@ -217,7 +218,7 @@ public final class ChunkService implements AutoCloseable {
     }
 
     private CompletableFuture<ByteBuf> read(ReadRequest request, VolumeTimes times) {
-        long begunNanos = System.nanoTime();
+        long begunNanos = Scheduler.nanoTime();
         return read(request)
                 .thenApply(
                         reply -> {

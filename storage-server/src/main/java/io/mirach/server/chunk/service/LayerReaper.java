@@ -5,6 +5,7 @@ import io.mirach.model.LayerId;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.chunk.ChunkStateMachine;
 import io.mirach.server.chunk.MergePlan;
 import java.util.HashMap;
@@ -12,8 +13,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
@@ -38,8 +39,7 @@ public final class LayerReaper implements AutoCloseable {
     private final Map<PlacementGroupId, MergePlan> plans = new HashMap<>();
     // By Raft group; of those that this node leads.
     private final Map<UUID, Long> waitingBytes = new ConcurrentHashMap<>();
-    private final CountDownLatch closed = new CountDownLatch(1);
-    private final Thread thread = new Thread(this::run, "mirach-merge");
+    private final ExecutorService thread = Scheduler.timer("mirach-merge");
 
     /**
      * @param bytesPerSecond of blocks that are copied, over all groups that this node leads
@@ -47,11 +47,10 @@ public final class LayerReaper implements AutoCloseable {
     public LayerReaper(ChunkService chunks, long bytesPerSecond) {
         this.chunks = chunks;
         this.bytesPerSecond = bytesPerSecond;
-        thread.setDaemon(true);
     }
 
     public void start() {
-        thread.start();
+        thread.execute(this::run);
     }
 
     /**
@@ -84,7 +83,7 @@ public final class LayerReaper implements AutoCloseable {
                 continue;
             }
             MergePlan plan =
-                    plans.computeIfAbsent(group.id(), id -> new MergePlan(System::nanoTime));
+                    plans.computeIfAbsent(group.id(), id -> new MergePlan(Scheduler::nanoTime));
             try {
                 for (LayerId layer : plan.candidates(group.machine().tables())) {
                     any |= turn(group, plan, layer);
@@ -105,10 +104,10 @@ public final class LayerReaper implements AutoCloseable {
 
     private boolean turn(ServedGroup group, MergePlan plan, LayerId layer)
             throws InterruptedException {
-        long begun = System.nanoTime();
+        long begun = Scheduler.nanoTime();
         boolean any = false;
-        while (System.nanoTime() - begun < TURN_NANOS && group.leads()) {
-            long from = System.nanoTime();
+        while (Scheduler.nanoTime() - begun < TURN_NANOS && group.leads()) {
+            long from = Scheduler.nanoTime();
             Optional<MergePlan.Step> step = next(group, plan, layer);
             if (step.isEmpty()) {
                 return any;
@@ -120,7 +119,7 @@ public final class LayerReaper implements AutoCloseable {
             }
             long dueNanos =
                     (long) ((double) step.get().blocks() * Block.BYTES / bytesPerSecond * 1e9);
-            pause(dueNanos - (System.nanoTime() - from));
+            pause(dueNanos - (Scheduler.nanoTime() - from));
         }
         return any;
     }
@@ -129,20 +128,20 @@ public final class LayerReaper implements AutoCloseable {
             throws InterruptedException {
         ChunkStateMachine machine = group.machine();
         try {
-            return group.readAside(
+            return Scheduler.get(
+                    group.readAside(
                             () ->
                                     plan.next(
                                             machine.tables(),
                                             machine.store(),
                                             !chunks.isRoomLow(group),
-                                            layer))
-                    .get();
+                                            layer)));
         } catch (ExecutionException e) {
             if (e.getCause() instanceof RuntimeException failure) {
                 throw failure;
             }
             // The reader may yet go on with it.
-            plans.put(group.id(), new MergePlan(System::nanoTime));
+            plans.put(group.id(), new MergePlan(Scheduler::nanoTime));
             throw new MirachException(ErrorCode.TIMEOUT, "the disk of " + group.id() + " hangs", e);
         }
     }
@@ -151,7 +150,8 @@ public final class LayerReaper implements AutoCloseable {
     private static boolean isDone(ServedGroup group, MergePlan.Step step)
             throws InterruptedException {
         try {
-            group.propose(step.command().orElseThrow()).get(ANSWER_SECONDS, TimeUnit.SECONDS);
+            Scheduler.get(
+                    group.propose(step.command().orElseThrow()), ANSWER_SECONDS, TimeUnit.SECONDS);
             return true;
         } catch (ExecutionException e) {
             if (e.getCause() instanceof MirachException refusal) {
@@ -167,7 +167,10 @@ public final class LayerReaper implements AutoCloseable {
     }
 
     private void pause(long nanos) throws InterruptedException {
-        if (closed.await(Math.max(0, nanos), TimeUnit.NANOSECONDS)) {
+        if (!thread.isShutdown()) {
+            Scheduler.pause(nanos);
+        }
+        if (thread.isShutdown()) {
             throw new InterruptedException("stopping");
         }
     }
@@ -175,10 +178,9 @@ public final class LayerReaper implements AutoCloseable {
     /** Waits for the command under way. */
     @Override
     public void close() {
-        closed.countDown();
-        thread.interrupt();
+        thread.shutdownNow();
         try {
-            thread.join(TimeUnit.SECONDS.toMillis(END_SECONDS));
+            thread.awaitTermination(END_SECONDS, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

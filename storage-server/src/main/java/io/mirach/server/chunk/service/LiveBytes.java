@@ -1,5 +1,6 @@
 package io.mirach.server.chunk.service;
 
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.chunk.StoredCount;
 import io.mirach.server.store.StoredShares;
 import java.util.Iterator;
@@ -104,12 +105,12 @@ public final class LiveBytes {
     }
 
     private static Stepped countOn(StoredCount count) {
-        long from = System.nanoTime();
+        long from = Scheduler.nanoTime();
         boolean done;
         do {
             done = count.step(EXTENTS_PER_STEP);
-        } while (!done && System.nanoTime() - from < STEP_NANOS);
-        return new Stepped(done, System.nanoTime() - from);
+        } while (!done && Scheduler.nanoTime() - from < STEP_NANOS);
+        return new Stepped(done, Scheduler.nanoTime() - from);
     }
 
     private void later(Runnable task, long delayNanos) {

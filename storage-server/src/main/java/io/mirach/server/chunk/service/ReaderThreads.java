@@ -2,13 +2,17 @@ package io.mirach.server.chunk.service;
 
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.store.direct.ReadBatch;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -99,7 +103,9 @@ final class ReaderThreads implements AutoCloseable {
     private final int maxQueued;
     private final Executor later;
     private final AtomicBoolean watching = new AtomicBoolean();
-    private final ThreadPoolExecutor executor;
+    // Bounded by queuedReads.
+    private final BlockingQueue<Runnable> queue = new LinkedBlockingQueue<>();
+    private final ExecutorService executor;
     private final LongSupplier nanoTime;
     // All below under this.
     private @Nullable Batch open;
@@ -111,11 +117,7 @@ final class ReaderThreads implements AutoCloseable {
     private boolean wasAlone;
 
     ReaderThreads(int threads, int maxQueued, LongSupplier nanoTime) {
-        this(
-                threads,
-                maxQueued,
-                nanoTime,
-                CompletableFuture.delayedExecutor(STUCK_SECONDS, TimeUnit.SECONDS, Runnable::run));
+        this(threads, maxQueued, nanoTime, Scheduler.delayed(STUCK_SECONDS, TimeUnit.SECONDS));
     }
 
     /**
@@ -128,21 +130,11 @@ final class ReaderThreads implements AutoCloseable {
         this.endedNanos = nanoTime.getAsLong();
         AtomicInteger number = new AtomicInteger();
         this.executor =
-                new ThreadPoolExecutor(
+                Scheduler.workers(
                         threads,
-                        threads,
-                        IDLE_SECONDS,
-                        TimeUnit.SECONDS,
-                        new LinkedBlockingQueue<>(), // Bounded by queuedReads.
-                        task -> {
-                            Thread thread =
-                                    new Thread(task, "chunk-reader-" + number.incrementAndGet());
-                            thread.setDaemon(true);
-                            return thread;
-                        },
-                        (batch, ended) ->
-                                ((Batch) batch).refuse(ErrorCode.SHUTTING_DOWN, STOPPING));
-        executor.allowCoreThreadTimeOut(true);
+                        Duration.ofSeconds(IDLE_SECONDS),
+                        queue,
+                        task -> Scheduler.daemon("chunk-reader-" + number.incrementAndGet(), task));
     }
 
     /** Runs {@code work} on a thread of its own; fails with BACK_PRESSURED if too many wait. */
@@ -180,7 +172,11 @@ final class ReaderThreads implements AutoCloseable {
         if (stays) {
             begun.run();
         } else if (begun != null) {
-            executor.execute(begun);
+            try {
+                executor.execute(begun);
+            } catch (RejectedExecutionException ended) {
+                begun.refuse(ErrorCode.SHUTTING_DOWN, STOPPING);
+            }
             watch();
         }
         return task.result;
@@ -212,7 +208,7 @@ final class ReaderThreads implements AutoCloseable {
     /** Runs work that nobody waits for, unless it would crowd out reads. */
     @SuppressWarnings("FutureReturnValueIgnored") // Its failure does not count either.
     void offer(Runnable work) {
-        if (executor.getQueue().size() <= maxQueued / OFFERED_PART) {
+        if (queue.size() <= maxQueued / OFFERED_PART) {
             submit(
                     () -> {
                         work.run();
@@ -224,14 +220,14 @@ final class ReaderThreads implements AutoCloseable {
     /** Reads that wait for a disk that hangs hold memory which the other dirs' requests need. */
     private void watch() {
         if (!watching.get() && watching.compareAndSet(false, true)) {
-            Runnable first = executor.getQueue().peek();
+            Runnable first = queue.peek();
             later.execute(
                     () -> {
-                        if (first != null && executor.getQueue().peek() == first) {
+                        if (first != null && queue.peek() == first) {
                             refuseWaiting(ErrorCode.BACK_PRESSURED, "the disk does not answer");
                         }
                         watching.set(false);
-                        if (!executor.getQueue().isEmpty()) {
+                        if (!queue.isEmpty()) {
                             watch();
                         }
                     });
@@ -240,7 +236,7 @@ final class ReaderThreads implements AutoCloseable {
 
     private void refuseWaiting(ErrorCode code, String detail) {
         List<Runnable> waiting = new ArrayList<>();
-        executor.getQueue().drainTo(waiting);
+        queue.drainTo(waiting);
         waiting.forEach(batch -> ((Batch) batch).refuse(code, detail));
     }
 

@@ -1,5 +1,6 @@
 package io.mirach.server.chunk.service;
 
+import io.mirach.protocol.scheduler.Scheduler;
 import java.util.UUID;
 
 /** The queues of one data dir. Each has its own, so a disk that hangs holds up no other. */
@@ -8,8 +9,8 @@ record ServedDir(UUID id, ReaderThreads readers, FairWrites writes) {
         return new ServedDir(
                 id,
                 new ReaderThreads(
-                        config.readerThreads(), config.maxQueuedReads(), System::nanoTime),
-                new FairWrites(config.writeShareBytes(), System::nanoTime));
+                        config.readerThreads(), config.maxQueuedReads(), Scheduler::nanoTime),
+                new FairWrites(config.writeShareBytes(), Scheduler::nanoTime));
     }
 
     void close() {

@@ -5,6 +5,7 @@ import io.mirach.model.PlacementGroupId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.OutcomeUnknownException;
 import io.mirach.raft.RefusedException;
 import io.mirach.raft.ReplicaStatus;
@@ -109,7 +110,8 @@ final class ServedGroup {
 
     /** Reads for a thread that all data dirs share, and that a disk which hangs must not keep. */
     <R> CompletableFuture<R> readAside(Supplier<R> work) {
-        return dir.readers().submit(work).orTimeout(READ_ASIDE_SECONDS, TimeUnit.SECONDS);
+        return Scheduler.orTimeout(
+                dir.readers().submit(work), READ_ASIDE_SECONDS, TimeUnit.SECONDS);
     }
 
     /** Whether this replica leads, as far as it knows. */

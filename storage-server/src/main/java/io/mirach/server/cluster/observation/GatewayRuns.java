@@ -3,6 +3,7 @@ package io.mirach.server.cluster.observation;
 import io.mirach.model.Attachment;
 import io.mirach.model.Gateway;
 import io.mirach.protocol.cluster.GatewayRun;
+import io.mirach.protocol.scheduler.Scheduler;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -101,7 +102,7 @@ public final class GatewayRuns {
         CompletableFuture<Void> next = new CompletableFuture<>();
         waiting.put(next, gateway);
         next.whenComplete((done, failure) -> waiting.remove(next));
-        return next.completeOnTimeout(null, timeoutMs, TimeUnit.MILLISECONDS);
+        return Scheduler.completeOnTimeout(next, null, timeoutMs, TimeUnit.MILLISECONDS);
     }
 
     /** The place that goes before others: one that serves volumes, else the oldest twin. */

@@ -11,6 +11,7 @@ import io.mirach.model.ReplicaSet;
 import io.mirach.model.StorageNode;
 import io.mirach.protocol.cluster.EndedExport;
 import io.mirach.protocol.cluster.RegisterGateway;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.LeaderView;
@@ -219,7 +220,7 @@ public final class NodeObservations {
 
     /** Blocks until a node is heard, or for a while. */
     public synchronized void awaitNews(long atMostMs) throws InterruptedException {
-        wait(atMostMs);
+        Scheduler.waitOn(this, TimeUnit.MILLISECONDS.toNanos(atMostMs));
     }
 
     public synchronized void heardGateway(RegisterGateway told) {

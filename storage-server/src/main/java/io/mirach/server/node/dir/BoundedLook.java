@@ -1,5 +1,6 @@
 package io.mirach.server.node.dir;
 
+import io.mirach.protocol.scheduler.Scheduler;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -35,7 +36,8 @@ final class BoundedLook<T> {
                                 return last;
                             },
                             thread);
-            answer = look.copy().completeOnTimeout(last, LIMIT_MS, TimeUnit.MILLISECONDS);
+            answer =
+                    Scheduler.completeOnTimeout(look.copy(), last, LIMIT_MS, TimeUnit.MILLISECONDS);
         }
         return answer;
     }

@@ -3,6 +3,7 @@ package io.mirach.server.node.dir;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.DataDir;
 import io.mirach.model.StorageNode;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.cluster.observation.DiskReport;
 import io.mirach.server.cluster.observation.DiskReport.State;
 import io.mirach.server.cluster.observation.NodeHeartbeat;
@@ -76,9 +77,12 @@ public final class DirKeeper implements AutoCloseable {
                         life.whenServing()
                                 .thenRun(
                                         () ->
-                                                all.completeOnTimeout(
-                                                        null, LATE_SECONDS, TimeUnit.SECONDS)));
-        all.join();
+                                                Scheduler.completeOnTimeout(
+                                                        all,
+                                                        null,
+                                                        LATE_SECONDS,
+                                                        TimeUnit.SECONDS)));
+        Scheduler.join(all);
         synchronized (this) {
             List<DiskFault> met =
                     first.stream().flatMap(life -> life.disk().fault().stream()).toList();
@@ -225,7 +229,7 @@ public final class DirKeeper implements AutoCloseable {
                     if (!dir.identity().map(DirIdentity::dirId).equals(Optional.of(entry.id()))) {
                         throw new IOException("it has left " + dir.path());
                     }
-                    identity.update(disk).join();
+                    Scheduler.join(identity.update(disk));
                     return HostedDir.start(disk, config.raftAddressOf(entry.portOffset()), around);
                 });
     }
@@ -321,10 +325,17 @@ public final class DirKeeper implements AutoCloseable {
             last = List.copyOf(lives.values());
         }
         last.forEach(DirLife::end);
-        each(last, life -> CompletableFuture.anyOf(life.whenClosed(), life.disk().whenFailed()))
-                .join();
-        each(last, DirLife::whenClosed)
-                .completeOnTimeout(null, FAILED_CLOSE_SECONDS, TimeUnit.SECONDS)
-                .join();
+        Scheduler.join(
+                each(
+                        last,
+                        life ->
+                                CompletableFuture.anyOf(
+                                        life.whenClosed(), life.disk().whenFailed())));
+        Scheduler.join(
+                Scheduler.completeOnTimeout(
+                        each(last, DirLife::whenClosed),
+                        null,
+                        FAILED_CLOSE_SECONDS,
+                        TimeUnit.SECONDS));
     }
 }

@@ -1,6 +1,7 @@
 package io.mirach.server.node.dir;
 
 import io.mirach.protocol.FutureFailure;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.cluster.observation.NodeHeartbeat;
 import io.mirach.server.store.space.Claim;
 import java.io.IOException;
@@ -64,7 +65,7 @@ final class DirLife {
         thread.execute(
                 () -> {
                     try {
-                        locked.join();
+                        Scheduler.join(locked);
                         NodeDir dir = disk.dir().orElseThrow();
                         dir.freeGarbageIfFull();
                         usage = new DiskUsage(dir);

@@ -1,6 +1,8 @@
 package io.mirach.server.node.dir;
 
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
+import io.mirach.server.store.space.FileStores;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.nio.file.FileStore;
@@ -14,8 +16,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -69,11 +69,9 @@ final class Disk {
 
     /** It ends when it is idle. Nobody interrupts it: that waits for a channel that is in use. */
     static Executor thread(String name) {
-        return new ThreadPoolExecutor(
-                0,
+        return Scheduler.workers(
                 1,
-                IDLE_SECONDS,
-                TimeUnit.SECONDS,
+                Duration.ofSeconds(IDLE_SECONDS),
                 new LinkedBlockingQueue<>(),
                 new DefaultThreadFactory(name, true));
     }
@@ -143,7 +141,7 @@ final class Disk {
 
     private void see() {
         try {
-            FileStore store = Files.getFileStore(path);
+            FileStore store = FileStores.of(path);
             // Subvolumes of one device have numbers of their own; names such as tmpfs repeat.
             String fileSystem =
                     store.name().startsWith("/dev/")

@@ -1,8 +1,8 @@
 package io.mirach.server.node.dir;
 
+import io.mirach.server.store.space.FileStores;
 import java.io.IOException;
 import java.nio.file.FileStore;
-import java.nio.file.Files;
 import java.util.Optional;
 
 /**
@@ -54,11 +54,14 @@ final class DiskUsage implements AutoCloseable {
     }
 
     Space measure() throws IOException {
-        FileStore store = Files.getFileStore(dir.path());
+        FileStore store = FileStores.of(dir.path());
         long capacityBytes = store.getTotalSpace();
         long availableBytes = store.getUsableSpace();
         long freeBytes = store.getUnallocatedSpace();
-        long usedBytes = look(capacityBytes - freeBytes);
+        long usedBytes =
+                store instanceof FileStores.Dedicated
+                        ? capacityBytes - freeBytes
+                        : look(capacityBytes - freeBytes);
         long reservedBytes = Math.max(0, freeBytes - availableBytes);
         return new Space(capacityBytes, usedBytes, last.logBytes(), availableBytes, reservedBytes);
     }

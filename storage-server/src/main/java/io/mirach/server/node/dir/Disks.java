@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
 import io.mirach.protocol.Json;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.node.config.DeviceClasses;
 import io.mirach.server.node.config.NodeConfig;
 import io.mirach.tls.PrivateFiles;
@@ -25,7 +26,6 @@ import java.util.UUID;
 import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -66,8 +66,7 @@ public final class Disks implements AutoCloseable {
 
     private final NodeConfig config;
     private final ScheduledExecutorService watch =
-            Executors.newSingleThreadScheduledExecutor(
-                    new DefaultThreadFactory("mirach-disks", true));
+            Scheduler.timer(new DefaultThreadFactory("mirach-disks", true));
     // What each data dir has on its disk.
     private final Map<NodeDir, DirRoster> stored = Collections.synchronizedMap(new WeakHashMap<>());
     // Guarded by this. Those of the configuration come first.
@@ -104,9 +103,9 @@ public final class Disks implements AutoCloseable {
      * Starts work on all disks side by side, and waits until each is done, has failed, or hangs.
      */
     static void awaitEach(List<Disk> disks, Function<Disk, CompletableFuture<?>> work) {
-        CompletableFuture.allOf(disks.stream().map(work).toArray(CompletableFuture[]::new))
-                .exceptionally(failure -> null)
-                .join();
+        Scheduler.join(
+                CompletableFuture.allOf(disks.stream().map(work).toArray(CompletableFuture[]::new))
+                        .exceptionally(failure -> null));
     }
 
     /** Opens the folders of the configuration, and those that their rosters name. Blocks. */

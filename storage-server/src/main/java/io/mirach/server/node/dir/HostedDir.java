@@ -2,6 +2,7 @@ package io.mirach.server.node.dir;
 
 import io.mirach.model.ClusterLevel;
 import io.mirach.protocol.cluster.WriteGate;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.BackfillListener;
 import io.mirach.raft.CommandTimes;
 import io.mirach.raft.LogPosition;
@@ -11,7 +12,6 @@ import io.mirach.raft.RaftHostConfig;
 import io.mirach.raft.ReadLease;
 import io.mirach.raft.ReplicatedStateMachine;
 import io.mirach.raft.StateDamagedException;
-import io.mirach.raft.ratis.RatisHost;
 import io.mirach.server.chunk.ChunkStateMachine;
 import io.mirach.server.chunk.DigestOrder;
 import io.mirach.server.cluster.observation.NodeHeartbeat;
@@ -27,9 +27,10 @@ import io.mirach.server.store.StoreMemory;
 import io.mirach.server.store.copy.StateExport;
 import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.space.Claim;
+import io.mirach.server.store.space.FileStores;
 import io.mirach.server.store.space.Room;
-import java.io.File;
 import java.io.IOException;
+import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -63,7 +64,8 @@ public final class HostedDir implements Backfills.Dir, AutoCloseable {
             Backfills backfills,
             Digests digests,
             Function<String, CommandTimes> timesOfDir,
-            PeerConnections peers) {}
+            PeerConnections peers,
+            RaftHost.Factory raft) {}
 
     private final Disk disk;
     // Each is this dir's own, since it waits for the disk.
@@ -73,6 +75,7 @@ public final class HostedDir implements Backfills.Dir, AutoCloseable {
             new BoundedLook<>(looking, List.of());
     private final Path path;
     private final Path raftPath;
+    private final FileStore fileStore;
     private final UUID id;
     private final UUID metaGroupId;
     private final IntSupplier level;
@@ -96,7 +99,8 @@ public final class HostedDir implements Backfills.Dir, AutoCloseable {
         this.metaGroupId = identity.metaGroupId();
         this.around = around;
         this.times = around.timesOfDir().apply(path.toString());
-        long capacityBytes = Files.getFileStore(path).getTotalSpace();
+        this.fileStore = FileStores.of(path);
+        long capacityBytes = fileStore.getTotalSpace();
         this.stores = ChunkStores.open(dir.storePath(), around.memory(), disk::fail);
         this.level = () -> dir.identity().orElse(identity).level();
         DiskShares shares =
@@ -108,22 +112,26 @@ public final class HostedDir implements Backfills.Dir, AutoCloseable {
                         around.config().replication().logBytes());
         stores.keepJournals(
                 () -> level.getAsInt() >= ClusterLevel.CHECKS_AT_APPLY ? shares.journalBytes() : 0);
-        this.diskTime = new DiskTime(System::nanoTime);
+        this.diskTime = new DiskTime(Scheduler::nanoTime);
         try {
             this.host =
-                    RatisHost.start(
-                            raftConfig(dir, raftAddress, around, shares),
-                            new Machines(),
-                            around.leaseChannel(),
-                            disk::fail,
-                            new BackfillListener() {
-                                @Override
-                                public void replicaNeedsBackfill(
-                                        UUID groupId, LogPosition firstAvailable) {
-                                    around.backfills()
-                                            .needed(HostedDir.this, groupId, firstAvailable);
-                                }
-                            });
+                    around.raft()
+                            .start(
+                                    raftConfig(dir, raftAddress, around, shares),
+                                    new Machines(),
+                                    around.leaseChannel(),
+                                    disk::fail,
+                                    new BackfillListener() {
+                                        @Override
+                                        public void replicaNeedsBackfill(
+                                                UUID groupId, LogPosition firstAvailable) {
+                                            around.backfills()
+                                                    .needed(
+                                                            HostedDir.this,
+                                                            groupId,
+                                                            firstAvailable);
+                                        }
+                                    });
         } catch (IOException | RuntimeException e) {
             stores.abandon(e);
             stores.close();
@@ -308,8 +316,13 @@ public final class HostedDir implements Backfills.Dir, AutoCloseable {
 
     @Override
     public Backfills.Space space() {
-        File dir = path.toFile();
-        return new Backfills.Space(dir.getTotalSpace() - dir.getFreeSpace(), dir.getUsableSpace());
+        try {
+            return new Backfills.Space(
+                    fileStore.getTotalSpace() - fileStore.getUnallocatedSpace(),
+                    fileStore.getUsableSpace());
+        } catch (IOException gone) {
+            return new Backfills.Space(0, 0);
+        }
     }
 
     @Override
@@ -385,7 +398,7 @@ public final class HostedDir implements Backfills.Dir, AutoCloseable {
         try {
             host.close();
         } finally {
-            jobsCancelled.join();
+            Scheduler.join(jobsCancelled);
             stores.close();
         }
     }

@@ -10,6 +10,7 @@ import io.mirach.model.StorageNode;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.cluster.WriteGate;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.Members;
 import io.mirach.raft.Peer;
@@ -116,7 +117,7 @@ public final class HostedGroups {
     public List<NodeHeartbeat.ReplicaReport> reports() {
         List<CompletableFuture<List<NodeHeartbeat.ReplicaReport>>> asked =
                 dirs.values().stream().map(dir -> dir.reports().at(() -> reports(dir))).toList();
-        return asked.stream().flatMap(answer -> answer.join().stream()).toList();
+        return asked.stream().flatMap(answer -> Scheduler.join(answer).stream()).toList();
     }
 
     private List<NodeHeartbeat.ReplicaReport> reports(HostedDir dir) {

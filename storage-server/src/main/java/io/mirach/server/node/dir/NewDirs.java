@@ -4,6 +4,7 @@ import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.node.config.NodeConfig;
 import java.io.IOException;
@@ -75,7 +76,7 @@ public final class NewDirs {
 
     private DirRoster.Entry prepare(Disk disk) {
         NodeIdentity.await(disk, disk.look().thenCompose(seen -> disk.run(() -> requireFit(disk))));
-        UUID id = disk.id().orElseGet(UUID::randomUUID);
+        UUID id = disk.id().orElseGet(Scheduler::randomId);
         DirRoster.Entry entry =
                 new DirRoster.Entry(
                         id,

@@ -9,6 +9,7 @@ import io.mirach.protocol.MirachException;
 import io.mirach.raft.DurableFiles;
 import io.mirach.raft.ratis.RatisHost;
 import io.mirach.server.store.OfflineReclaim;
+import io.mirach.server.store.space.FileStores;
 import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -110,7 +111,7 @@ public final class NodeDir implements AutoCloseable {
 
     /** Before anything else writes: the state-dir may be on the same disk. */
     private void releaseBallastIfFull() throws IOException {
-        FileStore disk = Files.getFileStore(path);
+        FileStore disk = FileStores.of(path);
         new Ballast(path).releaseIfFull(disk.getTotalSpace(), disk.getUsableSpace());
     }
 

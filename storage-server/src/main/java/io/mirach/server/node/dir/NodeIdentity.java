@@ -12,6 +12,7 @@ import io.mirach.model.ReplicaSet;
 import io.mirach.model.StorageNode;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.metadata.MetaRebuild;
 import io.mirach.server.node.config.NodeCapacity;
 import io.mirach.server.node.config.NodeConfig;
@@ -315,7 +316,7 @@ public final class NodeIdentity implements AutoCloseable {
     /** Waits for work on a disk; fails with MirachException. */
     static void await(Disk disk, CompletableFuture<Void> work) {
         try {
-            work.join();
+            Scheduler.join(work);
         } catch (CompletionException e) {
             throw e.getCause() instanceof MirachException known
                     ? known

@@ -11,6 +11,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.admin.NodeControl;
 import io.mirach.server.metadata.NodeCommand;
 import io.mirach.server.metadata.Security;
@@ -119,8 +120,8 @@ public final class ClusterInit {
                                     .keyring()
                                     .trust()
                                     .map(Trust::clusterId)
-                                    .orElseGet(UUID::randomUUID),
-                            UUID::randomUUID);
+                                    .orElseGet(Scheduler::randomId),
+                            Scheduler::randomId);
             write(plan);
             LOG.info(
                     "forming cluster {} of {}",

@@ -14,6 +14,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.metadata.Authority;
 import io.mirach.server.metadata.Invitation;
 import io.mirach.server.metadata.Security;
@@ -121,7 +122,7 @@ final class Founding {
     }
 
     private Plan first(FoundRequest request, KeyPair key, String digest) {
-        UUID clusterId = UUID.randomUUID();
+        UUID clusterId = Scheduler.randomId();
         Grant grant = Grant.ofNode(config.name());
         Authority authority =
                 Certificates.newAuthority(clusterId, Optional.empty(), clock.instant());

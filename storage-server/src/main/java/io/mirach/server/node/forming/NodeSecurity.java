@@ -9,6 +9,7 @@ import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Trust;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.PeerConnections;
 import io.mirach.server.node.config.NodeConfig;
 import io.mirach.server.node.dir.NodeIdentity;
@@ -23,7 +24,6 @@ import io.mirach.tls.Visitor;
 import io.netty.channel.Channel;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -73,7 +73,7 @@ public record NodeSecurity(
         Runnable mark = () -> keyring.trust().ifPresent(trust -> identity.markSecured());
         keyring.onChange(mark);
         mark.run();
-        ClusterClock clock = new ClusterClock(System::currentTimeMillis, System::nanoTime);
+        ClusterClock clock = new ClusterClock(Scheduler::wallTimeMs, Scheduler::nanoTime);
         RefusalLog refusals = new RefusalLog(clock::millis);
         return new NodeSecurity(
                 keyring,
@@ -103,7 +103,7 @@ public record NodeSecurity(
         Keyring keyring = Keyring.open(folder);
         if (keyring.chain().isEmpty()) {
             keyring.certify(
-                    Certificates.selfSigned(config.name(), keyring.makeKey(), Instant.now()));
+                    Certificates.selfSigned(config.name(), keyring.makeKey(), Scheduler.now()));
         }
         return keyring;
     }

@@ -2,6 +2,7 @@ package io.mirach.server.store.garbage;
 
 import io.mirach.model.Block;
 import io.mirach.model.LayerId;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.format.ChunkKeys;
 import io.mirach.server.store.rocks.ColumnFamily;
@@ -43,7 +44,7 @@ public final class DeletedBlocks implements AutoCloseable {
     private final FreeSpace freeSpace;
     private final GarbageCollection garbage;
     private final SegmentCleaner segments;
-    private final ReclaimPace pace = new ReclaimPace(System::nanoTime);
+    private final ReclaimPace pace = new ReclaimPace(Scheduler::nanoTime);
     private final AtomicBoolean begun = new AtomicBoolean();
     private final AtomicBoolean queued = new AtomicBoolean();
     private final AtomicLong merged = new AtomicLong();

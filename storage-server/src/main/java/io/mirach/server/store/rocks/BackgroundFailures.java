@@ -1,5 +1,6 @@
 package io.mirach.server.store.rocks;
 
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.DurableFiles;
 import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.failure.StoreFailureListener;
@@ -12,7 +13,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.rocksdb.RocksDB;
@@ -66,13 +66,7 @@ public final class BackgroundFailures implements AutoCloseable {
         this.infoLog = new InfoLog(dir);
         this.unreadable = unreadable;
         this.listener = listener;
-        this.executor =
-                Executors.newSingleThreadScheduledExecutor(
-                        task -> {
-                            Thread thread = new Thread(task, "store-watch-" + dir.getFileName());
-                            thread.setDaemon(true);
-                            return thread;
-                        });
+        this.executor = Scheduler.timer("store-watch-" + dir.getFileName());
         executor.scheduleWithFixedDelay(
                 this::look, INTERVAL_MS, INTERVAL_MS, TimeUnit.MILLISECONDS);
     }
@@ -133,7 +127,7 @@ public final class BackgroundFailures implements AutoCloseable {
     }
 
     private void judgeUpTo(long counted) throws RocksDBException {
-        long now = System.nanoTime();
+        long now = Scheduler.nanoTime();
         Map<Long, FailedJob> jobs = loggedJobs();
         while (judged < counted && jobs.containsKey(judged + 1)) {
             judged++;
@@ -144,7 +138,7 @@ public final class BackgroundFailures implements AutoCloseable {
             return;
         }
         if (unexplainedSinceNanos.isEmpty()) {
-            unexplainedSinceNanos = OptionalLong.of(System.nanoTime());
+            unexplainedSinceNanos = OptionalLong.of(Scheduler.nanoTime());
         } else if (now - unexplainedSinceNanos.getAsLong() >= CAUSE_NANOS) {
             judged++;
             unexplainedSinceNanos = OptionalLong.empty();
@@ -217,7 +211,7 @@ public final class BackgroundFailures implements AutoCloseable {
         while (isAnotherStoreAtPath()) {
             spareOtherStore();
             try {
-                wait(INTERVAL_MS);
+                Scheduler.waitOn(this, TimeUnit.MILLISECONDS.toNanos(INTERVAL_MS));
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new StoreException("the store of " + dir + " stays open", e);

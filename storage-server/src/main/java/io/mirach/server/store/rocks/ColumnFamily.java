@@ -1,12 +1,12 @@
 package io.mirach.server.store.rocks;
 
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.store.failure.StoreException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BiFunction;
 import java.util.function.LongPredicate;
@@ -118,7 +118,7 @@ public final class ColumnFamily implements AutoCloseable {
                         || Thread.currentThread().isInterrupted()) {
                     throw e;
                 }
-                LockSupport.parkNanos(SHORTAGE_PAUSE_NANOS);
+                Scheduler.pause(SHORTAGE_PAUSE_NANOS);
             }
         }
     }

@@ -1,5 +1,6 @@
 package io.mirach.server.store.segment;
 
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.DurableFiles;
 import io.mirach.raft.LogSegment;
 import io.mirach.server.store.direct.DirectFile;
@@ -24,7 +25,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentMap;
@@ -318,7 +318,7 @@ public final class SegmentFiles implements AutoCloseable {
                 close(opened);
             }
         }
-        Path dropped = root.resolve(DROPPED + UUID.randomUUID());
+        Path dropped = root.resolve(DROPPED + Scheduler.randomId());
         if (Files.exists(root.resolve(family))) {
             Files.move(root.resolve(family), dropped);
         }

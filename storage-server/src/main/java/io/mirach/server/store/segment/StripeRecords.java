@@ -1,7 +1,7 @@
 package io.mirach.server.store.segment;
 
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.store.format.LoggedStripe;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Predicate;
 
@@ -57,7 +57,7 @@ public final class StripeRecords {
     /** Takes note of what is stored. */
     void put(LoggedStripes store, long layer, long number, byte[] record) {
         int first = firstPlace(layer, number);
-        int chosen = first + ThreadLocalRandom.current().nextInt(CHOICES);
+        int chosen = first + Scheduler.random().nextInt(CHOICES);
         for (int place = first; place < first + CHOICES; place++) {
             Known known = places.get(place);
             if (known == null) {

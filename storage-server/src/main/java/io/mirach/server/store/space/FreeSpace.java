@@ -1,13 +1,12 @@
 package io.mirach.server.store.space;
 
 import io.mirach.protocol.cluster.WriteGate;
+import io.mirach.protocol.scheduler.Scheduler;
 import java.io.IOException;
 import java.nio.file.FileStore;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -64,13 +63,7 @@ public final class FreeSpace implements AutoCloseable {
         this.limits = limits;
         judge(probe.usableBytes());
         this.toldRoom = room;
-        this.executor =
-                Executors.newSingleThreadScheduledExecutor(
-                        task -> {
-                            Thread thread = new Thread(task, "store-space-" + dir.getFileName());
-                            thread.setDaemon(true);
-                            return thread;
-                        });
+        this.executor = Scheduler.timer("store-space-" + dir.getFileName());
         executor.scheduleWithFixedDelay(
                 this::tick, INTERVAL_MS, INTERVAL_MS, TimeUnit.MILLISECONDS);
     }
@@ -79,7 +72,7 @@ public final class FreeSpace implements AutoCloseable {
      * @param writeBufferBytes that may have to be flushed to this disk
      */
     public static FreeSpace of(Path dir, long writeBufferBytes) throws IOException {
-        FileStore disk = Files.getFileStore(dir);
+        FileStore disk = FileStores.of(dir);
         return new FreeSpace(
                 dir, disk::getUsableSpace, RoomLimits.of(disk.getTotalSpace(), writeBufferBytes));
     }

@@ -1,8 +1,8 @@
 package io.mirach.server.store.space;
 
+import io.mirach.protocol.scheduler.Scheduler;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -19,13 +19,7 @@ public final class SpaceReclaimer {
     private final ScheduledExecutorService executor;
 
     public SpaceReclaimer(Path dir) {
-        this.executor =
-                Executors.newSingleThreadScheduledExecutor(
-                        task -> {
-                            Thread thread = new Thread(task, "store-reclaim-" + dir.getFileName());
-                            thread.setDaemon(true);
-                            return thread;
-                        });
+        this.executor = Scheduler.timer("store-reclaim-" + dir.getFileName());
     }
 
     /**
