@@ -10,4 +10,4 @@ import java.util.List;
  * @param standbys what each volume of a standby holds
  */
 public record BackupAges(
-        long volumesWithoutBackups, List<BackupAge> backups, List<BackupAge> standbys) {}
+        int volumesWithoutBackups, List<BackupAge> backups, List<BackupAge> standbys) {}

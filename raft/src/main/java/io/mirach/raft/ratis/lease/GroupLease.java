@@ -1,5 +1,7 @@
 package io.mirach.raft.ratis.lease;
 
+import static java.util.Objects.requireNonNull;
+
 import io.mirach.raft.RefusedException;
 import io.mirach.raft.RefusedException.Reason;
 import java.util.ArrayDeque;
@@ -32,7 +34,7 @@ final class GroupLease {
     final class Round {
         final long sequence;
         final long sentNanos;
-        final @Nullable Leading leading;
+        final Leading leading;
         private final Set<UUID> confirmed = new HashSet<>();
         private int unanswered;
         private boolean confirmedByMajority;
@@ -40,7 +42,7 @@ final class GroupLease {
         private Round(long sequence, long sentNanos) {
             this.sequence = sequence;
             this.sentNanos = sentNanos;
-            this.leading = GroupLease.this.leading;
+            this.leading = requireNonNull(GroupLease.this.leading);
         }
 
         GroupLease lease() {

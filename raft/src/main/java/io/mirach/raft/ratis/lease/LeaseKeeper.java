@@ -1,5 +1,7 @@
 package io.mirach.raft.ratis.lease;
 
+import static java.util.Objects.requireNonNull;
+
 import io.mirach.raft.ReadLease;
 import io.mirach.raft.RefusedException;
 import io.mirach.raft.RefusedException.Reason;
@@ -257,17 +259,18 @@ public final class LeaseKeeper implements ReadLease {
 
     private void ready(GroupLease lease) {
         lease.olderLeasesEnded(timer.nanoTime());
-        lease.subject().mayAnswer(lease.leading().election());
+        lease.subject().mayAnswer(requireNonNull(lease.leading()).election());
         lease.release(timer.nanoTime());
         scheduleRounds();
     }
 
     private boolean stillLeads(GroupLease lease) {
         LeaseSubject subject = lease.subject();
-        if (subject.leads() && subject.currentTerm() == lease.leading().term()) {
+        GroupLease.Leading leading = requireNonNull(lease.leading());
+        if (subject.leads() && subject.currentTerm() == leading.term()) {
             return true;
         }
-        long ended = lease.leading().election();
+        long ended = leading.election();
         lease.end(subject.leaderHint());
         subject.leadsNoMore(ended);
         return false;
@@ -393,7 +396,7 @@ public final class LeaseKeeper implements ReadLease {
         for (GroupLease.Round round : asked) {
             claims.add(new Claim(round.lease().subject().groupId(), round.leading.term()));
         }
-        unanswered.get(peer).add(sent);
+        requireNonNull(unanswered.get(peer)).add(sent);
         CompletableFuture<Set<UUID>> answer = send(peer, Question.CURRENT, claims);
         answer.whenComplete(
                 (confirmed, failure) ->

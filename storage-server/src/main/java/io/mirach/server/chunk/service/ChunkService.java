@@ -339,7 +339,7 @@ public final class ChunkService implements AutoCloseable {
         try {
             command = ChunkCommandCodec.encode(order, allocator);
         } catch (IllegalArgumentException e) {
-            return failed(ErrorCode.INVALID_ARGUMENT, e.getMessage());
+            return failed(ErrorCode.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
         }
         CompletableFuture<Void> logged = group.propose(command);
         if (order instanceof GroupOrder.SealLayer seal) {

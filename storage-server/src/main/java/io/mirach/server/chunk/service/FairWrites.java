@@ -146,7 +146,7 @@ final class FairWrites implements AutoCloseable {
                 || !isWaitedFor(flow == modest ? modestBefore : modest, now);
     }
 
-    private static boolean isWaitedFor(Flow other, long now) {
+    private static boolean isWaitedFor(@Nullable Flow other, long now) {
         return other != null && !other.writesMuch(now) && now - other.latestNanos < MEMORY_NANOS;
     }
 

@@ -1,5 +1,7 @@
 package io.mirach.server.chunk.service;
 
+import static java.util.Objects.requireNonNull;
+
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.scheduler.Scheduler;
@@ -170,7 +172,7 @@ final class ReaderThreads implements AutoCloseable {
             queuedReads++;
         }
         if (stays) {
-            begun.run();
+            requireNonNull(begun).run();
         } else if (begun != null) {
             try {
                 executor.execute(begun);

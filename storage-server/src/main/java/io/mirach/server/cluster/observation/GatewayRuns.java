@@ -27,6 +27,7 @@ public final class GatewayRuns {
 
     private static final int MAX_RUNS = 8;
 
+    @SuppressWarnings("NullAway.Init") // note() fills a new one under the lock.
     private static final class Run {
         Gateway gateway;
         GatewayRun told;

@@ -1,5 +1,7 @@
 package io.mirach.server.cluster.observation;
 
+import static java.util.Objects.requireNonNull;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -35,7 +37,8 @@ final class HeardReplicas {
         }
         changes++;
         for (NodeHeartbeat.ReplicaReport old : before) {
-            byGroup.get(old.status().groupId()).removeIf(heard -> heard.node().equals(node));
+            requireNonNull(byGroup.get(old.status().groupId()))
+                    .removeIf(heard -> heard.node().equals(node));
         }
         for (NodeHeartbeat.ReplicaReport report : reports) {
             byGroup.computeIfAbsent(report.status().groupId(), group -> new ArrayList<>())

@@ -1,5 +1,7 @@
 package io.mirach.server.cluster.observation;
 
+import static java.util.Objects.requireNonNull;
+
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -7,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Which data dirs' disks are slow, by what heartbeats say: an fsync takes long there, and much
@@ -22,8 +25,8 @@ final class SlowDisks {
     private static final class Disk {
         long syncMs;
         // Both only if there are such times.
-        Long aboveSince;
-        Long lastSlow;
+        @Nullable Long aboveSince;
+        @Nullable Long lastSlow;
     }
 
     private final Map<UUID, Disk> disks = new HashMap<>();
@@ -40,7 +43,7 @@ final class SlowDisks {
         for (NodeHeartbeat.DirUsage dir : dirs) {
             // The median takes a look at all disks, and a quick one needs none.
             judge(
-                    disks.get(dir.dataDir()),
+                    requireNonNull(disks.get(dir.dataDir())),
                     dir.syncMs() < SLOW_MS ? 0 : othersMs(dir.dataDir()),
                     nowNanos);
         }

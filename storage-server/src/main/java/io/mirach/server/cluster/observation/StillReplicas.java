@@ -33,8 +33,11 @@ public final class StillReplicas {
         long applied = status.applied().index();
         Behind before = behind.remove(held);
         if (applied < committed.getOrDefault(status.groupId(), -1L)) {
-            boolean same = wasUp && before != null && before.applied == applied;
-            behind.put(held, new Behind(applied, same ? before.sinceNanos : nowNanos, nowNanos));
+            long sinceNanos =
+                    wasUp && before != null && before.applied == applied
+                            ? before.sinceNanos
+                            : nowNanos;
+            behind.put(held, new Behind(applied, sinceNanos, nowNanos));
         }
     }
 

@@ -1,5 +1,7 @@
 package io.mirach.server.node.dir;
 
+import static java.util.Objects.requireNonNull;
+
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.cluster.observation.NodeHeartbeat;
@@ -11,6 +13,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,8 +35,8 @@ final class DirLife {
     private final CompletableFuture<Void> serving = new CompletableFuture<>();
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
     private final AtomicBoolean measuring = new AtomicBoolean();
-    private volatile DiskUsage usage;
-    private volatile DiskUsage.Space space;
+    private volatile @Nullable DiskUsage usage;
+    private volatile DiskUsage.@Nullable Space space;
     // Guarded by this.
     private Optional<HostedDir> hosted = Optional.empty();
     private boolean ended;
@@ -104,7 +107,7 @@ final class DirLife {
 
     private void measure(HostedDir dir) {
         try {
-            space = usage.measure();
+            space = requireNonNull(usage).measure();
             growBallast(dir);
         } catch (IOException e) {
             LOG.warn("cannot measure {}: {}", disk.path(), e.toString());
@@ -115,7 +118,7 @@ final class DirLife {
 
     private void growBallast(HostedDir dir) {
         Ballast ballast = new Ballast(disk.path());
-        long bytes = ballast.nextBytes(space, dir.host().groups().size());
+        long bytes = ballast.nextBytes(requireNonNull(space), dir.host().groups().size());
         // The mount point of a disk that was pulled must stay empty.
         if (bytes > ballast.bytes()
                 && NodeDir.idAt(disk.path()).equals(Optional.of(id))
@@ -140,6 +143,9 @@ final class DirLife {
     /** Empty unless it serves. */
     synchronized Optional<NodeHeartbeat.DirUsage> usage() {
         DiskUsage.Space last = space;
+        if (last == null) {
+            return Optional.empty();
+        }
         return hosted.filter(dir -> !ended)
                 .map(
                         dir ->

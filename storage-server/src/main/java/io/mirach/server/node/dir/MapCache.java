@@ -19,6 +19,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,7 +40,7 @@ public final class MapCache {
     private final ScheduledExecutorService thread;
     private final AtomicReference<ClusterImage> unwritten = new AtomicReference<>();
     // Not in the tasks: they pile up before a disk that hangs.
-    private volatile byte[] content;
+    private volatile byte @Nullable [] content;
 
     private MapCache(NodeIdentity identity, String name, ScheduledExecutorService thread) {
         this.identity = identity;

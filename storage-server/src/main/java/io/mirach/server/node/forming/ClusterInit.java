@@ -1,5 +1,7 @@
 package io.mirach.server.node.forming;
 
+import static java.util.Objects.requireNonNull;
+
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.ClusterView;
 import io.mirach.admin.InitRequest;
@@ -245,7 +247,7 @@ public final class ClusterInit {
     private void initialiseNodes(InitPlan start, Map<String, NodeView> views) throws IOException {
         InitPlan plan = start;
         for (InitPlan.PlannedNode node : start.nodes()) {
-            NodeView view = views.get(node.httpAddress());
+            NodeView view = requireNonNull(views.get(node.httpAddress()));
             if (node.done() && !view.initialised()) {
                 throw new MirachException(
                                 ErrorCode.CONFLICT,

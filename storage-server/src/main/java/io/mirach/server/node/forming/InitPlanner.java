@@ -1,5 +1,7 @@
 package io.mirach.server.node.forming;
 
+import static java.util.Objects.requireNonNull;
+
 import io.mirach.admin.DataDirView;
 import io.mirach.admin.NodeInitRequest;
 import io.mirach.admin.NodeView;
@@ -65,7 +67,9 @@ final class InitPlanner {
                                         new NodeInitRequest(
                                                 clusterId,
                                                 metaGroupId,
-                                                nodes.get(view.name()).dataDirs().stream()
+                                                requireNonNull(nodes.get(view.name()))
+                                                        .dataDirs()
+                                                        .stream()
                                                         .map(DataDir::id)
                                                         .toList(),
                                                 metaMembers,
@@ -138,7 +142,7 @@ final class InitPlanner {
                 DataDirView dir = view.dataDirs().get(i);
                 long bytes = Math.max(1, dir.capacityBytes());
                 rooms.put(
-                        nodes.get(view.name()).dataDirs().get(i).id(),
+                        requireNonNull(nodes.get(view.name())).dataDirs().get(i).id(),
                         new ClusterSight.Room(
                                 0,
                                 bytes,
