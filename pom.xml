@@ -72,6 +72,9 @@
     <native.os>linux</native.os>
     <native.arch>x86_64</native.arch>
 
+    <!-- Part of every module's tests: a leaked buffer fails them, and in CI so does a skip. -->
+    <mirach.testing>${maven.multiModuleProjectDirectory}/ops/testing/src/test</mirach.testing>
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- To run integration tests alone: -DskipUnitTests -->
     <skipUnitTests>false</skipUnitTests>
     <!-- The quick run; the profile "all" runs the rest too. With a seed, heavy unit tests do fewer rounds. -->
@@ -397,6 +400,11 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-launcher</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.assertj</groupId>
       <artifactId>assertj-core</artifactId>
       <scope>test</scope>
@@ -414,6 +422,14 @@
   </dependencies>
 
   <build>
+    <testResources>
+      <testResource>
+        <directory>src/test/resources</directory>
+      </testResource>
+      <testResource>
+        <directory>${mirach.testing}/resources</directory>
+      </testResource>
+    </testResources>
     <pluginManagement>
       <plugins>
         <plugin>
@@ -466,6 +482,17 @@
             <arg>-XDstringConcat=inline</arg>
           </compilerArgs>
         </configuration>
+        <executions>
+          <execution>
+            <id>default-testCompile</id>
+            <configuration>
+              <compileSourceRoots>
+                <root>${project.build.testSourceDirectory}</root>
+                <root>${mirach.testing}/java</root>
+              </compileSourceRoots>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <!-- Unit tests: *Test, quick. Integration tests: *IT, in-process clusters, processes, real clients. -->
       <plugin>
@@ -474,6 +501,9 @@
         <configuration>
           <argLine>${mirach.test.jvm.args} ${mirach.test.seed}</argLine>
           <groups>${mirach.test.tags}</groups>
+          <systemPropertyVariables>
+            <mirach.reports>${project.build.directory}/surefire-reports</mirach.reports>
+          </systemPropertyVariables>
           <skip>${skipUnitTests}</skip>
           <forkCount>3</forkCount>
           <trimStackTrace>false</trimStackTrace>
@@ -488,6 +518,9 @@
         <configuration>
           <argLine>${mirach.it.jvm.args}</argLine>
           <groups>${mirach.it.tags}</groups>
+          <systemPropertyVariables>
+            <mirach.reports>${project.build.directory}/failsafe-reports</mirach.reports>
+          </systemPropertyVariables>
           <forkCount>${mirach.it.forks}</forkCount>
           <!-- RecoverIT is the longest. -->
           <runOrder>reversealphabetical</runOrder>

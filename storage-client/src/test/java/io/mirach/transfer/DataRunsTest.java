@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Enumeration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class DataRunsTest {
@@ -94,6 +95,7 @@ class DataRunsTest {
 
     /** More than there is memory for: 3 million. */
     @Test
+    @Tag("slow")
     void ofVeryManyHolesTheSmallerOnesAreForgotten() throws IOException {
         long step = 128 << 10;
         int ranges = 6_000_000;

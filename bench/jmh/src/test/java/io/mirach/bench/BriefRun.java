@@ -1,12 +1,6 @@
 package io.mirach.bench;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
-import io.netty.buffer.ByteBufAllocator;
-import io.netty.buffer.ByteBufUtil;
 import java.util.Collection;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import org.openjdk.jmh.results.RunResult;
 import org.openjdk.jmh.runner.Runner;
 import org.openjdk.jmh.runner.RunnerException;
@@ -35,25 +29,6 @@ final class BriefRun {
     }
 
     static Collection<RunResult> of(ChainedOptionsBuilder options) throws RunnerException {
-        Queue<String> leaks = new ConcurrentLinkedQueue<>();
-        ByteBufUtil.setLeakListener((type, records) -> leaks.add(type + records));
-        try {
-            Collection<RunResult> results = new Runner(options.build()).run();
-            collectLeaks();
-            assertThat(leaks).as("buffers that were not released").isEmpty();
-            return results;
-        } finally {
-            ByteBufUtil.setLeakListener(null);
-        }
-    }
-
-    /** The detector tells of buffers that were collected when it tracks new ones. */
-    private static void collectLeaks() {
-        for (int i = 0; i < 3; i++) {
-            System.gc();
-            for (int j = 0; j < 100; j++) {
-                ByteBufAllocator.DEFAULT.directBuffer(16).release();
-            }
-        }
+        return new Runner(options.build()).run();
     }
 }

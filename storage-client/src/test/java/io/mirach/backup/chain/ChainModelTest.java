@@ -8,6 +8,7 @@ import io.mirach.model.Block;
 import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.Manifest;
 import io.mirach.nbd.SparseVolume;
+import io.mirach.testing.Rounds;
 import io.mirach.transfer.ContentDigest;
 import java.util.HashSet;
 import java.util.Optional;
@@ -34,7 +35,7 @@ class ChainModelTest {
 
     static LongStream seeds() {
         long first = Long.getLong("mirach.seed", 1);
-        return LongStream.range(first, first + Long.getLong("mirach.histories", 4));
+        return LongStream.range(first, first + Long.getLong("mirach.histories", Rounds.of(4, 1)));
     }
 
     @ParameterizedTest(name = "seed {0}")

@@ -24,6 +24,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class UploadTest {
@@ -52,6 +53,7 @@ class UploadTest {
     }
 
     @Test
+    @Tag("slow")
     void theFullestPartFitsAlsoAtTheEndOfTheLargestVolume() {
         Source huge = new Source(store, 1, 1L << 38, 1L << 30);
         for (int i = 0; i <= 4096; i++) {

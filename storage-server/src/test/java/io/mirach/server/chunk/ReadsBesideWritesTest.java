@@ -8,6 +8,7 @@ import io.mirach.server.store.BlockVersions;
 import io.mirach.server.store.StoreConfigs;
 import io.mirach.server.store.format.LoggedStripe;
 import io.mirach.server.store.read.BlockRun;
+import io.mirach.testing.Rounds;
 import io.netty.buffer.ByteBufAllocator;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -25,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ReadsBesideWritesTest {
     private static final int BLOCKS = LoggedStripe.BLOCKS;
     private static final int EXTENT_BYTES = 1 << 20;
-    private static final int VERSIONS = 3000;
+    private static final int VERSIONS = Rounds.of(3000, 300);
 
     @TempDir Path folder;
     private Replica replica;

@@ -8,6 +8,7 @@ import io.mirach.server.store.StoreTampering;
 import io.mirach.server.store.copy.BlockCopy;
 import io.mirach.server.store.copy.StateDigests;
 import io.mirach.server.store.copy.StateExport;
+import io.mirach.testing.Rounds;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -28,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 class RepairModelTest {
     private static final int STEPS = 400;
 
-    private static final int SEEDS = 6;
+    private static final int SEEDS = Rounds.of(6, 2);
     private static final int OUTCOMES = 3;
     private static final int REPAIRED = 0;
     private static final int OUTDATED = 1;

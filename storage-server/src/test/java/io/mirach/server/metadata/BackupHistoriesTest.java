@@ -15,6 +15,7 @@ import io.mirach.server.metadata.backup.BackupChange;
 import io.mirach.server.metadata.backup.Chain;
 import io.mirach.server.metadata.backup.Follower;
 import io.mirach.server.metadata.backup.Schedule;
+import io.mirach.testing.Rounds;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -36,7 +37,7 @@ class BackupHistoriesTest {
             site.backUp(site.schedule(BackupSite.RULES, own.get(0), own.get(1)));
 
     static LongStream seeds() {
-        return LongStream.range(0, Long.getLong("histories", 3));
+        return LongStream.range(0, Long.getLong("histories", Rounds.of(3, 1)));
     }
 
     @ParameterizedTest

@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -297,6 +298,7 @@ class MetadataStateMachineTest {
 
     /** Also by releases that end with what they cannot apply: hence none is logged. */
     @Test
+    @Tag("slow")
     void whateverIsAcceptedForTheLogCanBeApplied() {
         long seed = System.nanoTime();
         Random random = new Random(seed);

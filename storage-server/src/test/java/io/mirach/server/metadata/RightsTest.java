@@ -28,6 +28,7 @@ import io.mirach.model.trust.Trust;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
+import io.mirach.testing.Rounds;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -266,7 +267,7 @@ class RightsTest {
         Caller tenant = join("token", grant(role, "ben", "blue"));
         RandomCommands commands = new RandomCommands(new Random(1), 0);
         for (JsonSubTypes.Type kind : RandomCommands.kinds()) {
-            for (int round = 0; round < 20; round++) {
+            for (int round = 0; round < Rounds.of(20, 3); round++) {
                 MetaCommand command;
                 try {
                     command = MetaCommandCodec.read(commands.next(kind));

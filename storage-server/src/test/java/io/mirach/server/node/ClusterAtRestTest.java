@@ -64,6 +64,7 @@ import io.mirach.server.placement.VolumeStep;
 import io.mirach.server.store.space.Room;
 import io.mirach.server.time.AgreedClocks;
 import io.mirach.server.time.ClusterClock;
+import io.mirach.testing.Rounds;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.UnpooledByteBufAllocator;
@@ -360,7 +361,7 @@ class ClusterAtRestTest {
 
         log.logged.clear();
         groupOrders.clear();
-        for (int i = 0; i < Duration.ofHours(3).toSeconds(); i++) {
+        for (int i = 0; i < Duration.ofMinutes(Rounds.of(180, 5)).toSeconds(); i++) {
             assertThat(second(leader, epoch)).as("after %s s", i).isEmpty();
         }
         assertThat(log.logged).isEmpty();

@@ -10,6 +10,7 @@ import io.mirach.model.ReplicaMove;
 import io.mirach.model.ReplicaSet;
 import io.mirach.model.StorageNode;
 import io.mirach.server.metadata.GroupCommand;
+import io.mirach.testing.Rounds;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -106,7 +107,7 @@ class RepairPlacementTest {
     @Test
     void nodesOfRandomClustersDieOneAfterTheOther() {
         long first = Long.getLong("mirach.seed", 900);
-        for (long seed = first; seed < first + 150; seed++) {
+        for (long seed = first; seed < first + Rounds.of(150, 10); seed++) {
             try {
                 run(seed);
             } catch (AssertionError e) {

@@ -26,6 +26,7 @@ import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -57,6 +58,7 @@ class DiskCleaningTest {
     }
 
     @Test
+    @Tag("slow")
     void eightGroupsOverwriteAHalfFullDiskAndAreNeverRefused() {
         diskBytes = 96 * MIB;
         int blocks = 6 * SEGMENT_BLOCKS;

@@ -6,6 +6,7 @@ import io.mirach.model.LayerId;
 import io.mirach.raft.LogPosition;
 import io.mirach.server.store.format.ExtentRecord;
 import io.mirach.server.store.read.BlockRun;
+import io.mirach.testing.Rounds;
 import io.netty.buffer.ByteBufAllocator;
 import java.nio.file.Path;
 import java.util.List;
@@ -26,7 +27,7 @@ class LayeredReadsTest {
     private static final int BLOCKS_PER_EXTENT = 1024;
     private static final long EXTENT = 5;
     private static final long FIRST = EXTENT * BLOCKS_PER_EXTENT;
-    private static final int VERSIONS = 2000;
+    private static final int VERSIONS = Rounds.of(2000, 200);
 
     @TempDir Path dir;
     private final StoreMemory memory = new StoreMemory(StoreConfigs.unflushed());

@@ -25,11 +25,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A client tells the meta leader that it still uses what it has attached. */
 @Timeout(90)
-@ExtendWith(NoLeaks.class)
 class AttachmentRenewalTest {
     private FakeCluster cluster;
     private MirachClient client;

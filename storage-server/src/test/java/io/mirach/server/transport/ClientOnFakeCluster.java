@@ -21,11 +21,9 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A real client with a volume attached, on a {@link FakeCluster} whose nodes a test makes fail. */
 @Timeout(90)
-@ExtendWith(NoLeaks.class)
 abstract class ClientOnFakeCluster {
     FakeCluster cluster;
     MirachClient client;

@@ -19,13 +19,11 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Which of a client's event loops carries a request to a node. */
 @Timeout(60)
-@ExtendWith(NoLeaks.class)
 class ConnectionsByLoopTest {
     private static final int LOOPS = 3;
 

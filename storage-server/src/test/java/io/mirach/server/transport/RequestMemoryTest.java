@@ -37,11 +37,9 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A node's memory for requests, over all connections. */
 @Timeout(60)
-@ExtendWith(NoLeaks.class)
 class RequestMemoryTest {
     private static final int MIB = 1 << 20;
     private static final Duration LONG = Duration.ofSeconds(30);

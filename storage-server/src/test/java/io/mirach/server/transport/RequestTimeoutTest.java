@@ -31,11 +31,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** What requests become while no placement group has a leader, for a while or for longer. */
 @Timeout(90)
-@ExtendWith(NoLeaks.class)
 class RequestTimeoutTest {
     private static final Set<Opcode> DATA =
             Set.of(Opcode.READ, Opcode.WRITE, Opcode.ZERO, Opcode.BLOCK_STATUS);

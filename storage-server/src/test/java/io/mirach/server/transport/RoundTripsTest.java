@@ -16,9 +16,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
-@ExtendWith(NoLeaks.class)
 class RoundTripsTest {
     @Test
     void theNetworkIsTimedWhileTheNodeStillWorksOnARequest() throws Exception {

@@ -37,18 +37,14 @@ class ChaosIT {
     void registersAreLinearizableWhateverBefallsTheirLeaders() throws Exception {
         ChaosReport report = runRegisters(FAULTS, true);
         assertThat(report.strikes().keySet())
-                .as("every fault struck, except where the machine does not allow it")
+                .as("every fault struck")
                 .isEqualTo(
-                        Faults.parse(FAULTS).stream()
-                                .map(Fault::name)
-                                .filter(name -> !report.skipped().containsKey(name))
-                                .collect(Collectors.toSet()));
+                        Faults.parse(FAULTS).stream().map(Fault::name).collect(Collectors.toSet()));
     }
 
     @Test
     void whatIsAcknowledgedOutlivesFailingForgettingAndDamagedDisks() throws Exception {
         ChaosReport report = runRegisters(DISKS, false);
-        assumeThat(report.skipped()).as("no C compiler, or no FUSE").isEmpty();
         assertThat(report.strikes()).hasSize(4);
         assertThat(report.strikes().values())
                 .allMatch(strikes -> strikes.longestPause().compareTo(LONGEST_PAUSE) < 0);
@@ -117,6 +113,7 @@ class ChaosIT {
 
         assertThat(report.trouble()).isEmpty();
         assertThat(report.violations()).isEmpty();
+        assumeThat(report.skipped()).as("faults that this machine does not allow").isEmpty();
         return report;
     }
 }

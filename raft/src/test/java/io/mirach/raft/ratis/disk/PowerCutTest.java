@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.raft.DurableFiles;
 import io.mirach.raft.PowerCuts;
+import io.mirach.testing.Rounds;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -123,7 +124,7 @@ class PowerCutTest {
         for (Moment moment : moments) {
             List<String> changes = moment.cut().changes();
             assertThat(changes).hasSizeLessThanOrEqualTo(MAX_CHANGES);
-            for (int subset = 0; subset < 1 << changes.size(); subset++) {
+            for (int subset = 0; subset < 1 << changes.size(); subset += Rounds.of(1, 7)) {
                 List<String> survivors = new ArrayList<>();
                 for (int i = 0; i < changes.size(); i++) {
                     if ((subset >> i & 1) == 1) {

@@ -3,6 +3,7 @@ package io.mirach.raft.ratis.disk;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mirach.testing.Rounds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -112,7 +113,7 @@ class RecycledSegmentsTest {
     @Test
     void whatWasNotSyncedIsCutWhicheverSectorsReachedTheDisk() throws Exception {
         List<byte[]> states = overOld(4000, 3000);
-        for (int run = 0; run < 60; run++) {
+        for (int run = 0; run < Rounds.of(60, 6); run++) {
             int synced = random.nextInt(ENTRIES);
             byte[] before = states.get(synced);
             byte[] torn = states.get(synced + 1 + random.nextInt(ENTRIES - synced)).clone();
@@ -148,7 +149,7 @@ class RecycledSegmentsTest {
     void whatAKillLeftIsCut() throws Exception {
         List<byte[]> states = overOld(9000, 6000);
         for (int synced = 0; synced < ENTRIES; synced++) {
-            for (int written = 0; written < 9 * PAGE; written += PAGE) {
+            for (int written = 0; written < 9 * PAGE; written += Rounds.of(1, 4) * PAGE) {
                 byte[] torn = states.get(synced).clone();
                 System.arraycopy(states.get(ENTRIES), 0, torn, 0, written);
                 assertThat(verifiedAndRepaired(torn))
@@ -162,7 +163,7 @@ class RecycledSegmentsTest {
     void noFlippedBitIsTakenForATornEntry() throws Exception {
         byte[] whole = overOld(400, 300).get(ENTRIES);
         int end = 8 + ENTRIES * WrittenLog.bytes(WrittenLog.entry(0, 1, 300, random));
-        for (int bit = 0; bit < end * 8; bit += 97) {
+        for (int bit = 0; bit < end * 8; bit += Rounds.of(97, 997)) {
             byte[] damaged = whole.clone();
             damaged[bit / 8] ^= (byte) (1 << bit % 8);
             Files.write(directory.resolve("log_inprogress_0"), damaged);

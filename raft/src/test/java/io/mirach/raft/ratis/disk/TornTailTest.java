@@ -3,6 +3,7 @@ package io.mirach.raft.ratis.disk;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mirach.testing.Rounds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -57,6 +58,7 @@ class TornTailTest {
     private List<Integer> places() {
         return IntStream.rangeClosed(8, ends.get(ENTRIES - 1))
                 .filter(at -> at % 23 == 0 || (at - 8) % ends.get(0) < 50 || at % SECTOR < 3)
+                .filter(at -> at % Rounds.of(1, 5) == 0)
                 .boxed()
                 .toList();
     }
@@ -94,7 +96,7 @@ class TornTailTest {
         Random random = new Random(seed);
         write(3000);
         boolean everRefused = false;
-        for (int run = 0; run < 150; run++) {
+        for (int run = 0; run < Rounds.of(150, 30); run++) {
             int flushed = random.nextInt(ENTRIES);
             int from = flushed == 0 ? 8 : ends.get(flushed - 1);
             byte[] torn = whole.clone();
@@ -115,7 +117,7 @@ class TornTailTest {
 
     @Test
     void noFlippedBitIsTakenForATornEntry() throws Exception {
-        for (int bit = 0; bit < ends.get(ENTRIES - 1) * 8; bit++) {
+        for (int bit = 0; bit < ends.get(ENTRIES - 1) * 8; bit += Rounds.of(1, 13)) {
             byte[] damaged = whole.clone();
             damaged[bit / 8] ^= (byte) (1 << bit % 8);
             Files.write(segment, damaged);

@@ -25,6 +25,7 @@ import io.mirach.protocol.Frame;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.JsonBody;
 import io.mirach.protocol.MirachException;
+import io.mirach.testing.Rounds;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.UnpooledByteBufAllocator;
@@ -214,7 +215,7 @@ public class ClusterMessagesTest {
                         JsonBody.encode(
                                 new MapUpdate(9, Optional.of(image(300)), Optional.empty()),
                                 ALLOCATOR));
-        for (int i = 0; i < 4000; i++) {
+        for (int i = 0; i < Rounds.of(4000, 200); i++) {
             byte[] damaged = (i % 2 == 0 ? plain : packed).clone();
             for (int flips = 1 + random.nextInt(3); flips > 0; flips--) {
                 damaged[random.nextInt(damaged.length)] = (byte) random.nextInt(256);

@@ -11,6 +11,7 @@ import io.mirach.model.Slot;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.testing.Rounds;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
@@ -295,7 +296,8 @@ class DataCodecTest {
                         "statusReply", BlockStatusReplyCodec::decode);
         Map<String, byte[]> messages = sampleMessages();
         int refused = 0;
-        for (int round = 0; round < 20_000; round++) {
+        int rounds = Rounds.of(20_000, 1_000);
+        for (int round = 0; round < rounds; round++) {
             for (Map.Entry<String, byte[]> sample : messages.entrySet()) {
                 byte[] damaged = damage(sample.getValue(), random);
                 ByteBuf body = allocator.directBuffer().writeBytes(damaged);
@@ -310,7 +312,7 @@ class DataCodecTest {
                 assertThat(body.refCnt()).as("seed %d %s", seed, sample.getKey()).isZero();
             }
         }
-        assertThat(refused).isGreaterThan(20_000);
+        assertThat(refused).isGreaterThan(rounds);
     }
 
     private Map<String, byte[]> sampleMessages() {

@@ -27,6 +27,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -88,6 +89,7 @@ class GarbageCollectionTest {
     }
 
     @Test
+    @Tag("slow")
     void filesWithFewLiveBlocksAreEmptied() {
         int hot = BLOCKS_PER_CHECKPOINT * 15 / 16;
         int checkpoints = 150;

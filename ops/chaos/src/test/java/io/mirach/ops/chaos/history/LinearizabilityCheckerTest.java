@@ -7,6 +7,7 @@ import static io.mirach.ops.chaos.history.Operation.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mirach.testing.Rounds;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -141,7 +142,7 @@ class LinearizabilityCheckerTest {
     void aLongHistoryIsCheckedInNearLinearTime() {
         // Would not end within the build's patience if it were quadratic.
         Random random = new Random(SEED + 3);
-        List<Operation> history = realHistory(random, 400_000);
+        List<Operation> history = realHistory(random, Rounds.of(400_000, 40_000));
         assertThat(LinearizabilityChecker.check(history)).isEmpty();
     }
 
