@@ -34,9 +34,25 @@ public abstract class ChangeCommand implements Callable<Integer> {
     protected abstract List<AdminCall> requests();
 
     /**
-     * Fails as the change would, as far as that can be seen beforehand; says what would be done.
+     * The changes that {@link #change} would send now. It looks up and refuses what that does
+     * before it sends them.
      */
+    protected List<AdminCall> changes(AdminClient client) {
+        return requests().stream().filter(call -> !call.isRead()).toList();
+    }
+
+    /** Repeats some of the cluster's rules, for levels that have no dry runs. Add no new ones. */
+    protected void checkForOldCluster(AdminClient client) {}
+
+    /** Says what would be done. It checks only what the cluster's dry run cannot. */
     protected abstract String check(AdminClient client);
+
+    /** Fails as the change would, and changes nothing. */
+    protected final void requireAccepted(AdminClient client) {
+        if (!client.calls().dryRun(changes(client))) {
+            checkForOldCluster(client);
+        }
+    }
 
     /** Makes the change and waits until it has taken effect. */
     protected abstract void change(AdminClient client, PrintWriter out) throws InterruptedException;
@@ -69,10 +85,9 @@ public abstract class ChangeCommand implements Callable<Integer> {
         if (api.curl) {
             calls.forEach(call -> out.println(ApiOptions.asCurl(choice, call)));
         } else if (dryRun) {
-            String plan =
-                    "would "
-                            + check(choice.client().forOneTask())
-                            + "; nothing is changed (--dry-run)";
+            AdminClient client = choice.client().forOneTask();
+            requireAccepted(client);
+            String plan = "would " + check(client) + "; nothing is changed (--dry-run)";
             printable(plan).lines().forEach(out::println);
         } else {
             OrderlyEnd orderly =

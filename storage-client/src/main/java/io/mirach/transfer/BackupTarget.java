@@ -4,6 +4,7 @@ import io.mirach.admin.AdminClient;
 import io.mirach.admin.CreateSnapshotRequest;
 import io.mirach.admin.ResizeRequest;
 import io.mirach.admin.SnapshotView;
+import io.mirach.admin.VolumeAdminCalls;
 import io.mirach.admin.VolumeView;
 import io.mirach.client.VolumeIo;
 import io.mirach.model.Attachment;
@@ -14,6 +15,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.LongConsumer;
 
 /**
@@ -39,7 +41,7 @@ final class BackupTarget {
     }
 
     /** Before anything is changed: the import ends with a snapshot of that name. */
-    void checkSnapshotIsFree(BackupHeader header) {
+    private void checkSnapshotIsFree(BackupHeader header) {
         if (chosen.find(header.snapshot()).isPresent()) {
             throw new MirachException(
                             ErrorCode.SNAPSHOT_EXISTS,
@@ -50,6 +52,18 @@ final class BackupTarget {
                                     + "' already, so the backup may have been imported before")
                     .withRemedy("see 'mirach snapshot ls " + volume + "'");
         }
+    }
+
+    /** Fails if the cluster would refuse the increment's size or snapshot. It reads no blocks. */
+    void dryRun(BackupHeader header) {
+        checkSnapshotIsFree(header);
+        // Separately, since a dry run never completes the resize.
+        if (admin.volume(volume).sizeBytes() != header.sizeBytes()) {
+            var size = new ResizeRequest(header.sizeBytes(), true, false);
+            admin.calls().dryRun(List.of(VolumeAdminCalls.resize(volume, size)));
+        }
+        var snapshot = new CreateSnapshotRequest(header.snapshot());
+        admin.calls().dryRun(List.of(VolumeAdminCalls.createSnapshot(volume, snapshot)));
     }
 
     /** Fills a new volume. */

@@ -44,10 +44,13 @@ final class NewVolume {
         this.sizeBytes = sizeBytes;
     }
 
-    ChosenVolume create(Optional<String> pool) throws InterruptedException {
+    CreateVolumeRequest request(Optional<String> pool) {
         VolumeLabels labels = new VolumeLabels(VolumeLabels.DEFAULT_PROJECT, Map.of(TAG, mark));
-        CreateVolumeRequest request =
-                new CreateVolumeRequest(name, sizeBytes, 0, false, labels, Optional.empty(), pool);
+        return new CreateVolumeRequest(name, sizeBytes, 0, false, labels, Optional.empty(), pool);
+    }
+
+    ChosenVolume create(Optional<String> pool) throws InterruptedException {
+        CreateVolumeRequest request = request(pool);
         supervisor.leaves(
                 "the unfinished volume " + name + " may still be there; remove it: " + removal());
         if (Thread.currentThread().isInterrupted()) {

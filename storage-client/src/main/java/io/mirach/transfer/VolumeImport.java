@@ -1,6 +1,8 @@
 package io.mirach.transfer;
 
+import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.VolumeAdminCalls;
 import io.mirach.admin.pool.PoolClient;
 import io.mirach.config.WrittenSize;
 import io.mirach.model.Attachment;
@@ -14,6 +16,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
@@ -329,7 +332,7 @@ public final class VolumeImport {
         BackupTarget target = target(ChosenVolume.lookUp(cluster.get(), name));
         String from = header.base().get().snapshot();
         if (order.dryRun()) {
-            target.checkSnapshotIsFree(header);
+            target.dryRun(header);
             return "would bring volume %s from %s to %s; nothing is changed (--dry-run)"
                     .formatted(name, from, header.snapshot());
         }
@@ -353,12 +356,15 @@ public final class VolumeImport {
 
     private String into(long sizeBytes, Filling filling) throws IOException, InterruptedException {
         checkSize(sizeBytes);
+        NewVolume volume = new NewVolume(cluster.get(), supervisor, name, sizeBytes);
         if (order.dryRun()) {
-            checkNameIsFree();
+            AdminCall creation = VolumeAdminCalls.create(volume.request(order.pool()));
+            if (!cluster.get().calls().dryRun(List.of(creation))) {
+                checkNameIsFree();
+            }
             return "would create volume %s of %s and fill it; nothing is changed (--dry-run)"
                     .formatted(name, WrittenSize.format(sizeBytes));
         }
-        NewVolume volume = new NewVolume(cluster.get(), supervisor, name, sizeBytes);
         try {
             try (VolumeConnection connection =
                     VolumeConnection.attached(

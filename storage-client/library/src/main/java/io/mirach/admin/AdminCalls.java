@@ -16,6 +16,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.StringJoiner;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -148,6 +149,27 @@ public final class AdminCalls {
         return answer(call).body();
     }
 
+    /**
+     * Has the cluster check changes without making them, and fails as the first refused one would.
+     *
+     * @return false if the cluster's level or release is too old to check them
+     */
+    public boolean dryRun(List<AdminCall> changes) {
+        for (int from = 0; from < changes.size(); from += DryRunRequest.MAX_CALLS) {
+            var some =
+                    changes.stream()
+                            .skip(from)
+                            .limit(DryRunRequest.MAX_CALLS)
+                            .map(DryRunRequest.Call::of)
+                            .toList();
+            AdminCall call = AdminCall.repeatablePost(Routes.DRY_RUN, new DryRunRequest(some));
+            if (answer(call, Optional.empty(), Answer::lacksDryRuns).lacksDryRuns()) {
+                return false;
+            }
+        }
+        return true;
+    }
+
     private Answer answer(AdminCall call) {
         return task.isEmpty()
                 ? answer(call, Optional.empty())
@@ -161,6 +183,11 @@ public final class AdminCalls {
     }
 
     private Answer answer(AdminCall call, Optional<Long> ifMatch) {
+        return answer(call, ifMatch, refusal -> false);
+    }
+
+    private Answer answer(
+            AdminCall call, Optional<Long> ifMatch, Predicate<Answer> expectedRefusal) {
         StringJoiner tried = new StringJoiner("; ");
         Optional<MirachException> refusal = Optional.empty();
         for (Iterator<Doors.Door> left = doors.all().iterator(); left.hasNext(); ) {
@@ -173,7 +200,7 @@ public final class AdminCalls {
                 }
                 sent = true;
                 Answer response = send(endpoint, call, ifMatch);
-                if (response.status() / 100 == 2) {
+                if (response.status() / 100 == 2 || expectedRefusal.test(response)) {
                     return response;
                 }
                 MirachException e = failure(endpoint, response);

@@ -132,6 +132,9 @@ public final class Routes {
     /** GET {@link DfView}. */
     public static final String DF = "/v1/df";
 
+    /** POST {@link DryRunRequest} -> 204, or the first refusal. */
+    public static final String DRY_RUN = "/v1/dry-run";
+
     /** GET {@link SpaceView}. */
     public static final String SPACE = "/v1/space";
 

@@ -38,6 +38,9 @@ public record ClusterLevel(int inForce, int required) {
     /** From this level on a follower can have its leaders' writes wait for its cleaner. */
     public static final int WRITES_WAIT = 5;
 
+    /** From this level on the meta leader answers dry runs. */
+    public static final int DRY_RUNS = 5;
+
     /** From this level on a cluster can have pools, and gain placement groups. */
     public static final int POOLS = 4;
 

@@ -114,25 +114,32 @@ final class AccessCommands {
             return List.of(AccessCalls.revoke(word(), name, force));
         }
 
+        private List<String> ids(AdminClient client) {
+            return new AccessClient(client)
+                    .all().stream()
+                            .filter(
+                                    each ->
+                                            kind == Kind.ID
+                                                    ? each.id().equals(name)
+                                                    : each.role().kind().equals(word())
+                                                            && each.name().equals(name))
+                            .map(AccessView::id)
+                            .toList();
+        }
+
         @Override
-        protected String check(AdminClient client) {
-            List<String> ids =
-                    new AccessClient(client)
-                            .all().stream()
-                                    .filter(
-                                            each ->
-                                                    kind == Kind.ID
-                                                            ? each.id().equals(name)
-                                                            : each.role().kind().equals(word())
-                                                                    && each.name().equals(name))
-                                    .map(AccessView::id)
-                                    .toList();
-            if (ids.isEmpty()) {
+        protected void checkForOldCluster(AdminClient client) {
+            if (ids(client).isEmpty()) {
                 throw new MirachException(
                         ErrorCode.NO_SUCH_ACCESS,
                         word() + " '" + name + "' has no key, token or code");
             }
-            return "revoke " + String.join(", ", ids);
+        }
+
+        @Override
+        protected String check(AdminClient client) {
+            List<String> ids = ids(client);
+            return "revoke " + (ids.isEmpty() ? "expired credentials" : String.join(", ", ids));
         }
 
         @Override

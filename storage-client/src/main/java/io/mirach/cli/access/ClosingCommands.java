@@ -104,8 +104,12 @@ final class ClosingCommands {
         }
 
         @Override
-        protected String check(AdminClient client) {
+        protected void checkForOldCluster(AdminClient client) {
             new AccessClient(client).authority();
+        }
+
+        @Override
+        protected String check(AdminClient client) {
             return "open the cluster to whoever reaches a port";
         }
 

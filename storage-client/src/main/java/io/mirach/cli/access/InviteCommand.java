@@ -38,8 +38,12 @@ abstract class InviteCommand extends ChangeCommand {
     }
 
     @Override
-    protected final String check(AdminClient client) {
+    protected void checkForOldCluster(AdminClient client) {
         new AccessClient(client).all();
+    }
+
+    @Override
+    protected final String check(AdminClient client) {
         return "make a code for " + grant().role().word() + " " + grant().name();
     }
 

@@ -85,6 +85,12 @@ final class MachineCommands {
         }
 
         @Override
+        protected List<AdminCall> changes(AdminClient client) {
+            // No leader decides this: the node belongs to no cluster yet.
+            return List.of();
+        }
+
+        @Override
         protected String check(AdminClient client) {
             return "have node " + client.node().name() + " join at " + parsed().endpoints();
         }

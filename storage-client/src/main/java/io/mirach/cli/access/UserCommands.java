@@ -130,8 +130,12 @@ final class UserCommands {
         }
 
         @Override
-        protected String check(AdminClient client) {
+        protected void checkForOldCluster(AdminClient client) {
             new AccessClient(client).all();
+        }
+
+        @Override
+        protected String check(AdminClient client) {
             return "make a token for " + holder.request().role().word() + " " + holder.name;
         }
 

@@ -2,6 +2,7 @@ package io.mirach.cli.backup;
 
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.backup.BackupCalls;
 import io.mirach.admin.backup.BackupClient;
 import io.mirach.admin.backup.BackupPaths;
 import io.mirach.admin.backup.BackupView;
@@ -82,6 +83,13 @@ final class BackupCommands {
         boolean noWait;
 
         @Override
+        protected List<AdminCall> changes(AdminClient client) {
+            return source().scheduled(new BackupClient(client).chains()).stream()
+                    .map(chain -> BackupCalls.backUp(chain.id()))
+                    .toList();
+        }
+
+        @Override
         protected String check(AdminClient client) {
             return "back up "
                     + source().scheduled(new BackupClient(client).chains()).stream()
@@ -127,6 +135,15 @@ final class BackupCommands {
 
         @Option(names = "--no-wait", description = "Only order it.")
         boolean noWait;
+
+        @Override
+        protected List<AdminCall> changes(AdminClient client) {
+            BackupClient backups = new BackupClient(client);
+            ChainView chain = source().one(backups, Source::hasSchedule);
+            return List.of(
+                    BackupCalls.verify(
+                            new BackupId(chain.id(), backup(backups, chain, number).number())));
+        }
 
         @Override
         protected String check(AdminClient client) {
@@ -180,8 +197,15 @@ final class BackupCommands {
         boolean noWait;
 
         @Override
+        protected List<AdminCall> changes(AdminClient client) {
+            return source().chains(new BackupClient(client)).stream()
+                    .filter(chain -> chain.state() != ChainView.State.REMOVING)
+                    .map(chain -> BackupCalls.sweep(chain.id()))
+                    .toList();
+        }
+
+        @Override
         protected String check(AdminClient client) {
-            source().chains(new BackupClient(client));
             return "sweep " + source;
         }
 
@@ -258,6 +282,18 @@ final class BackupCommands {
                             : "backup " + backup(client, chain, number).number())
                     + " of "
                     + Source.of(chain);
+        }
+
+        @Override
+        protected List<AdminCall> changes(AdminClient client) {
+            BackupClient backups = new BackupClient(client);
+            ChainView chain = chain(backups);
+            return List.of(
+                    all
+                            ? BackupCalls.removeChain(chain.id())
+                            : BackupCalls.remove(
+                                    new BackupId(
+                                            chain.id(), backup(backups, chain, number).number())));
         }
 
         @Override

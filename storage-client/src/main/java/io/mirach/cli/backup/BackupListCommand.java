@@ -293,4 +293,9 @@ final class BackupListCommand extends ReadCommand<BackupListCommand.Shown> {
                                 volume.scheduled() ? "awaits its first backup" : "no schedule"));
         table.print(out, "");
     }
+
+    static MirachException noneIn(String store) {
+        return new MirachException(ErrorCode.NO_SUCH_BACKUP, "found no backup in " + store)
+                .withRemedy("mirach backup ls --from " + store);
+    }
 }

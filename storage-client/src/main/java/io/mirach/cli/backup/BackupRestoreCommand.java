@@ -260,14 +260,11 @@ final class BackupRestoreCommand extends ChangeCommand {
     }
 
     @Override
-    protected String check(AdminClient admin) {
+    protected void checkForOldCluster(AdminClient admin) {
         pool.ifPresent(new PoolClient(admin)::one);
         BackupClient client = new BackupClient(admin);
         if (all) {
-            return "restore from "
-                    + store()
-                    + ": "
-                    + String.join(", ", volumesOf(client.storedChains(store())).keySet());
+            return;
         }
         Source meant = source();
         if (client.chains().stream().noneMatch(meant::means)) {
@@ -285,7 +282,38 @@ final class BackupRestoreCommand extends ChangeCommand {
             throw new MirachException(
                     ErrorCode.VOLUME_EXISTS, "there is a volume '" + target + "' already");
         }
-        return "restore " + meant + name.map(its -> " as volume " + its).orElse("");
+    }
+
+    @Override
+    protected List<AdminCall> changes(AdminClient client) {
+        if (!all) {
+            return requests();
+        }
+        List<StoredChainView> chains = new BackupClient(client).storedChains(store());
+        for (StoredChainView chain : chains) {
+            if (chain.problem().isPresent()) {
+                throw JobWatch.failure("cannot read chain " + chain.id(), chain.problem().get());
+            }
+        }
+        Map<String, List<Backup>> volumes = volumesOf(chains);
+        if (volumes.isEmpty()) {
+            throw BackupListCommand.noneIn(store());
+        }
+        volumes.keySet().removeAll(earlier(client).keySet());
+        return volumes.values().stream().map(v -> BackupCalls.restore(body(v, Map.of()))).toList();
+    }
+
+    @Override
+    protected String check(AdminClient admin) {
+        if (all) {
+            return "restore from "
+                    + store()
+                    + ": "
+                    + String.join(
+                            ", ",
+                            volumesOf(new BackupClient(admin).storedChains(store())).keySet());
+        }
+        return "restore " + source() + name.map(its -> " as volume " + its).orElse("");
     }
 
     @Override
@@ -407,8 +435,7 @@ final class BackupRestoreCommand extends ChangeCommand {
                     .withRemedy(first.remedy());
         }
         if (ordered.isEmpty()) {
-            throw new MirachException(ErrorCode.NO_SUCH_BACKUP, "found no backup in " + store())
-                    .withRemedy("mirach backup ls --from " + store());
+            throw BackupListCommand.noneIn(store());
         }
     }
 

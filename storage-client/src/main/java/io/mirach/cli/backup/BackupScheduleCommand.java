@@ -145,14 +145,29 @@ final class BackupScheduleCommand extends ChangeCommand {
     }
 
     @Override
+    protected void checkForOldCluster(AdminClient client) {
+        if (!off) {
+            volumes.forEach(client::volume);
+            StoreCommands.named(new BackupClient(client), store.orElseThrow());
+        }
+    }
+
+    @Override
+    protected List<AdminCall> changes(AdminClient client) {
+        return off
+                ? scheduled(new BackupClient(client)).stream()
+                        .map(chain -> BackupCalls.unschedule(chain.id()))
+                        .toList()
+                : requests();
+    }
+
+    @Override
     protected String check(AdminClient client) {
         BackupClient backups = new BackupClient(client);
         if (off) {
             return "end the chains of "
                     + scheduled(backups).stream().map(Source::of).collect(Collectors.joining(", "));
         }
-        volumes.forEach(client::volume);
-        StoreCommands.named(backups, store.orElseThrow());
         return "take "
                 + bodies().stream()
                         .map(BackupScheduleCommand::wording)

@@ -53,6 +53,12 @@ final class HandOverCommands {
         boolean lossless;
 
         @Override
+        protected List<AdminCall> changes(AdminClient client) {
+            return List.of(
+                    BackupCalls.promote(standby(client).id(), new PromoteRequest(now, lossless)));
+        }
+
+        @Override
         protected String check(AdminClient client) {
             StandbyView standby = standby(client);
             return "promote "
@@ -143,11 +149,18 @@ final class HandOverCommands {
         }
 
         @Override
+        protected void checkForOldCluster(AdminClient client) {
+            Source.parse(volume).scheduled(new BackupClient(client).chains());
+        }
+
+        @Override
         protected String check(AdminClient client) {
             Set<String> volumes = new TreeSet<>(Set.of(volume));
-            Source.parse(volume)
-                    .scheduled(new BackupClient(client).chains())
-                    .forEach(chain -> volumes.addAll(chain.together()));
+            new BackupClient(client)
+                    .chains().stream()
+                            .filter(Source.parse(volume)::means)
+                            .filter(Source::hasSchedule)
+                            .forEach(chain -> volumes.addAll(chain.together()));
             return (undo ? "undo the demotion of " : "demote ") + String.join(", ", volumes);
         }
 

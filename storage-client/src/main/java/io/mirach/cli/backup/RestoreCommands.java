@@ -2,6 +2,7 @@ package io.mirach.cli.backup;
 
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.backup.BackupCalls;
 import io.mirach.admin.backup.BackupClient;
 import io.mirach.admin.backup.BackupPaths;
 import io.mirach.admin.backup.RestoreView;
@@ -80,6 +81,11 @@ final class RestoreCommands {
                                                     ErrorCode.NO_SUCH_BACKUP,
                                                     "no restore of volume " + volume + " runs")
                                             .withRemedy("mirach backup restores"));
+        }
+
+        @Override
+        protected List<AdminCall> changes(AdminClient client) {
+            return List.of(BackupCalls.cancelRestore(running(new BackupClient(client)).id()));
         }
 
         @Override

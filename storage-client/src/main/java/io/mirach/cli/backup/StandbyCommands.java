@@ -3,6 +3,7 @@ package io.mirach.cli.backup;
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.CloneRequest;
+import io.mirach.admin.VolumeAdminCalls;
 import io.mirach.admin.backup.BackupCalls;
 import io.mirach.admin.backup.BackupClient;
 import io.mirach.admin.backup.BackupPaths;
@@ -192,12 +193,16 @@ final class StandbyCommands {
         }
 
         @Override
-        protected String check(AdminClient client) {
+        protected void checkForOldCluster(AdminClient client) {
             Source meant = Source.parse(source);
             List<StoredChainView> stored = new BackupClient(client).storedChains(body().store());
             if (stored.stream().noneMatch(meant::means)) {
                 throw BackupListCommand.notFound(meant, stored);
             }
+        }
+
+        @Override
+        protected String check(AdminClient client) {
             return "follow "
                     + source
                     + (failBack ? " with the volumes that are here" : " with new volumes");
@@ -296,6 +301,13 @@ final class StandbyCommands {
         }
 
         @Override
+        protected List<AdminCall> changes(AdminClient client) {
+            return clones(standby(client)).entrySet().stream()
+                    .map(each -> VolumeAdminCalls.cloneVolume(each.getKey(), each.getValue()))
+                    .toList();
+        }
+
+        @Override
         protected String check(AdminClient client) {
             return "make the clones "
                     + clones(standby(client)).values().stream()
@@ -344,6 +356,11 @@ final class StandbyCommands {
     static final class Stop extends OfStandby {
         @Option(names = "--yes", description = "Do not ask.")
         boolean yes;
+
+        @Override
+        protected List<AdminCall> changes(AdminClient client) {
+            return List.of(BackupCalls.stopStandby(standby(client).id()));
+        }
 
         @Override
         protected String check(AdminClient client) {

@@ -70,8 +70,12 @@ final class StoreCommands {
         }
 
         @Override
-        protected String check(AdminClient client) {
+        protected void checkForOldCluster(AdminClient client) {
             new BackupClient(client).stores();
+        }
+
+        @Override
+        protected String check(AdminClient client) {
             return "have a worker try " + address + ", and add it as " + name;
         }
 

@@ -125,6 +125,12 @@ public final class ClusterCommands {
         }
 
         @Override
+        protected List<AdminCall> changes(AdminClient client) {
+            // There is no leader to ask yet.
+            return List.of();
+        }
+
+        @Override
         protected String check(AdminClient client) {
             if (isForThisNode()) {
                 return "begin a closed cluster of " + nodes + " nodes at " + client.node().name();

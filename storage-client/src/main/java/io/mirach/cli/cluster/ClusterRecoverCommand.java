@@ -89,6 +89,12 @@ final class ClusterRecoverCommand extends ChangeCommand {
     }
 
     @Override
+    protected List<AdminCall> changes(AdminClient client) {
+        // A recovery has no leader to ask. The node checks it by a route of its own.
+        return discardOld ? requests() : List.of();
+    }
+
+    @Override
     protected String check(AdminClient client) {
         return discardOld
                 ? lines(

@@ -72,9 +72,19 @@ final class ClusterUpgradeCommand extends ChangeCommand {
     }
 
     @Override
+    protected List<AdminCall> changes(AdminClient client) {
+        return look(client).upToDate() ? List.of() : requests();
+    }
+
+    @Override
+    protected void checkForOldCluster(AdminClient client) {
+        look(client).requireReady();
+    }
+
+    @Override
     protected String check(AdminClient client) {
         UpgradeView view = look(client);
-        view.requireReady();
+
         return view.upToDate()
                 ? "leave the cluster at level " + view.level()
                 : "raise the cluster from level " + view.level() + " to " + view.newestLevel();

@@ -115,8 +115,12 @@ public final class DiskCommands {
         }
 
         @Override
-        protected String check(AdminClient client) {
+        protected void checkForOldCluster(AdminClient client) {
             NodeCommands.find(client, node);
+        }
+
+        @Override
+        protected String check(AdminClient client) {
             return "add " + path + " to node " + node + ", if it is an empty folder there";
         }
 
@@ -150,6 +154,11 @@ public final class DiskCommands {
         String disk;
 
         abstract AdminCall request(UUID id);
+
+        @Override
+        protected final List<AdminCall> changes(AdminClient client) {
+            return List.of(request(find(client, node, disk).id().orElseThrow()));
+        }
 
         @Override
         protected final List<AdminCall> requests() {
@@ -262,9 +271,14 @@ public final class DiskCommands {
         }
 
         @Override
+        protected void checkForOldCluster(AdminClient client) {
+            find(client, node, disk).requireEmpty();
+        }
+
+        @Override
         protected String check(AdminClient client) {
             DiskView found = find(client, node, disk);
-            found.requireEmpty();
+
             return "remove " + found.described();
         }
 

@@ -126,9 +126,9 @@ final class GatewayRemoveCommand extends ChangeCommand {
     }
 
     @Override
-    protected String check(AdminClient client) {
+    protected void checkForOldCluster(AdminClient client) {
         if (isUnannounced(client)) {
-            return "remove gateway " + name;
+            return;
         }
         Known known = look(client);
         if (!force && !known.hosts().isEmpty()) {
@@ -162,7 +162,22 @@ final class GatewayRemoveCommand extends ChangeCommand {
             throw new MirachException(ErrorCode.CONFLICT, "gateway '" + name + "' is up")
                     .withRemedy("stop it first");
         }
-        return "remove gateway " + name + known.loses();
+    }
+
+    @Override
+    protected List<AdminCall> changes(AdminClient client) {
+        if (!isUnannounced(client)) {
+            look(client);
+        }
+        return requests();
+    }
+
+    @Override
+    protected String check(AdminClient client) {
+        if (isUnannounced(client)) {
+            return "remove gateway " + name;
+        }
+        return "remove gateway " + name + look(client).loses();
     }
 
     @Override

@@ -10,6 +10,7 @@ import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.Progress;
 import io.mirach.model.NodeDuty;
 import io.mirach.protocol.HttpEndpoint;
+import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
@@ -55,10 +56,20 @@ final class NodeAddCommand extends ChangeCommand {
     }
 
     @Override
-    protected String check(AdminClient client) {
-        NodeView node = client.at(HttpEndpoint.parse(address)).node();
+    protected void checkForOldCluster(AdminClient client) {
+        client.at(HttpEndpoint.parse(address)).node();
         client.nodes();
-        return "add node " + node.name() + " with " + node.dataDirs().size() + " data dirs";
+    }
+
+    @Override
+    protected String check(AdminClient client) {
+        try {
+            NodeView node = client.at(HttpEndpoint.parse(address)).node();
+            return "add node " + node.name() + " with " + node.dataDirs().size() + " data dirs";
+        } catch (MirachException outOfReach) {
+            // As behind a proxy. Only the meta leader has to reach the node.
+            return "add the node at " + address;
+        }
     }
 
     @Override

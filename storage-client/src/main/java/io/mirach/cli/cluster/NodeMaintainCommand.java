@@ -63,6 +63,14 @@ final class NodeMaintainCommand extends ChangeCommand {
     }
 
     @Override
+    protected List<AdminCall> changes(AdminClient client) {
+        if (!end) {
+            loss(client);
+        }
+        return requests();
+    }
+
+    @Override
     protected String check(AdminClient client) {
         if (end) {
             NodeCommands.find(client, node);

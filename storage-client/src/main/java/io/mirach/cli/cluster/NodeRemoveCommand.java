@@ -31,7 +31,7 @@ final class NodeRemoveCommand extends ChangeCommand {
     }
 
     @Override
-    protected String check(AdminClient client) {
+    protected void checkForOldCluster(AdminClient client) {
         NodeSummary found = NodeCommands.find(client, node);
         if (found.replicas() > 0) {
             throw new MirachException(
@@ -39,6 +39,10 @@ final class NodeRemoveCommand extends ChangeCommand {
                             "node '" + node + "' holds " + Plural.of(found.replicas(), "replica"))
                     .withRemedy("mirach node drain " + node);
         }
+    }
+
+    @Override
+    protected String check(AdminClient client) {
         return "remove node " + node;
     }
 

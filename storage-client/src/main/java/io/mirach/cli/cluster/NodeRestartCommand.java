@@ -2,6 +2,7 @@ package io.mirach.cli.cluster;
 
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.ClusterCalls;
 import io.mirach.admin.LossView;
 import io.mirach.admin.NodeDutyRequest;
 import io.mirach.admin.NodeSummary;
@@ -118,6 +119,15 @@ final class NodeRestartCommand extends ChangeCommand {
     }
 
     @Override
+    protected List<AdminCall> changes(AdminClient client) {
+        List<NodeSummary> order = chosen(client);
+        order.forEach(this::commandFor);
+        return order.stream()
+                .map(node -> ClusterCalls.setDuty(node.name(), announcement()))
+                .toList();
+    }
+
+    @Override
     protected String check(AdminClient client) {
         StringBuilder text = new StringBuilder("restart, one after the other:");
         for (NodeSummary node : chosen(client)) {
@@ -160,7 +170,7 @@ final class NodeRestartCommand extends ChangeCommand {
                         + " with 'mirach node maintain "
                         + name
                         + " --end'");
-        client.setDuty(name, maintenance(limit().multipliedBy(3).toMillis()));
+        client.setDuty(name, announcement());
         progress.watch(
                 () -> client.loss(name),
                 l -> l.leads() == 0,
@@ -203,6 +213,10 @@ final class NodeRestartCommand extends ChangeCommand {
 
     private static boolean isWhole(List<PgView> groups) {
         return groups.stream().allMatch(pg -> pg.state() == PgView.Condition.HEALTHY);
+    }
+
+    private NodeDutyRequest announcement() {
+        return maintenance(limit().multipliedBy(3).toMillis());
     }
 
     private static NodeDutyRequest maintenance(long ms) {

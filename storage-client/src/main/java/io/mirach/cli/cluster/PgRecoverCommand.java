@@ -145,6 +145,21 @@ final class PgRecoverCommand extends ChangeCommand {
     }
 
     @Override
+    protected List<AdminCall> changes(AdminClient client) {
+        if (discardOld) {
+            return toDiscard(client).stream()
+                    .map(pg -> ClusterCalls.discardReplaced(pg.id()))
+                    .toList();
+        }
+        if (isForAll()) {
+            return LostGroups.find(client, request()).recoverable().stream()
+                    .map(view -> ClusterCalls.recover(view.pg(), request()))
+                    .toList();
+        }
+        return requests();
+    }
+
+    @Override
     protected String check(AdminClient client) {
         if (discardOld) {
             return "delete "

@@ -49,12 +49,17 @@ final class PgScrubCommand extends ChangeCommand {
     }
 
     @Override
-    protected String check(AdminClient client) {
+    protected void checkForOldCluster(AdminClient client) {
         List<PgView> groups = groups(client);
         if (groups.isEmpty()) {
             throw new MirachException(ErrorCode.NO_SUCH_PLACEMENT_GROUP, "there is no " + group)
                     .withRemedy("mirach pg ls");
         }
+    }
+
+    @Override
+    protected String check(AdminClient client) {
+        List<PgView> groups = groups(client);
         return "scrub "
                 + groups.stream().map(pg -> "pg" + pg.id()).collect(Collectors.joining(", "));
     }

@@ -171,37 +171,55 @@ final class MapCommand extends DiskCommand {
     }
 
     @Override
+    protected List<AdminCall> changes(AdminClient client) {
+        String host = HostIdentity.proposed(machine).nqn();
+        Optional<HostOrderView> before = orderOf(client.volume(name), host);
+        List<GatewayChoice> paths = choose(client, before);
+        List<String> at = paths.stream().map(GatewayChoice::gateway).toList();
+        return List.of(
+                VolumeAdminCalls.orderHost(name, request(host, at, ownAddresses(paths, before))));
+    }
+
+    private List<String> inTheWay(VolumeView volume) {
+        String host = HostIdentity.proposed(machine).nqn();
+        return Stream.concat(
+                        volume.hosts().stream()
+                                .filter(
+                                        order ->
+                                                order.host().equals(host)
+                                                        ? order.mode() != mode()
+                                                        : !order.mode().goesWith(mode()))
+                                .map(order -> "host " + order.host()),
+                        volume.attachments().stream()
+                                .filter(a -> a.nqn().isEmpty() && a.expiresInMs() > 0)
+                                .filter(a -> a.state() != Attachment.State.RELEASING)
+                                .filter(a -> !a.mode().goesWith(mode()))
+                                .map(a -> "gateway " + a.gateway()))
+                .toList();
+    }
+
+    @Override
+    protected void checkForOldCluster(AdminClient client) {
+        String others = String.join(", ", inTheWay(client.volume(name)));
+        if (!others.isEmpty() && !force) {
+            throw new MirachException(
+                            ErrorCode.VOLUME_IN_USE, "volume " + name + " is held by " + others)
+                    .withRemedy("see 'mirach attachment ls', or add --force");
+        }
+    }
+
+    @Override
     protected String check(AdminClient client) {
         VolumeView volume = client.volume(name);
         String host = HostIdentity.proposed(machine).nqn();
         List<String> at =
                 choose(client, orderOf(volume, host)).stream().map(GatewayChoice::gateway).toList();
-        List<String> inTheWay =
-                Stream.concat(
-                                volume.hosts().stream()
-                                        .filter(
-                                                order ->
-                                                        order.host().equals(host)
-                                                                ? order.mode() != mode()
-                                                                : !order.mode().goesWith(mode()))
-                                        .map(order -> "host " + order.host()),
-                                volume.attachments().stream()
-                                        .filter(a -> a.nqn().isEmpty() && a.expiresInMs() > 0)
-                                        .filter(a -> a.state() != Attachment.State.RELEASING)
-                                        .filter(a -> !a.mode().goesWith(mode()))
-                                        .map(a -> "gateway " + a.gateway()))
-                        .toList();
-        String others = String.join(", ", inTheWay);
-        if (!inTheWay.isEmpty() && !force) {
-            throw new MirachException(
-                            ErrorCode.VOLUME_IN_USE, "volume " + name + " is held by " + others)
-                    .withRemedy("see 'mirach attachment ls', or add --force");
-        }
+        String others = String.join(", ", inTheWay(volume));
         return "map volume %s by gateway %s%s"
                 .formatted(
                         name,
                         String.join(" and ", at),
-                        inTheWay.isEmpty() ? "" : ", taking it from " + others);
+                        others.isEmpty() ? "" : ", taking it from " + others);
     }
 
     @Override

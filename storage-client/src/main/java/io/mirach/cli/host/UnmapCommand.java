@@ -74,6 +74,18 @@ final class UnmapCommand extends DiskCommand {
     }
 
     @Override
+    protected List<AdminCall> changes(AdminClient client) {
+        return find(client)
+                .volume()
+                .flatMap(
+                        volume ->
+                                HostIdentity.storedNqn(machine)
+                                        .map(host -> VolumeAdminCalls.withdrawHost(volume, host)))
+                .stream()
+                .toList();
+    }
+
+    @Override
     protected String check(AdminClient client) {
         Mapping mapping = find(client);
         requireUnused(mapping.namespace(), "the disk of volume " + name);

@@ -122,7 +122,13 @@ final class KeyCommands {
                         .withRemedy("give --keys FOLDER or --transit");
             }
             return List.of(
-                    BackupCalls.addKey(request(existing.orElse(kind() + "-" + "0".repeat(32)))));
+                    BackupCalls.addKey(request(existing.orElse(WrappedKey.placeholder(kind())))));
+        }
+
+        @Override
+        protected List<AdminCall> changes(AdminClient client) {
+            check(client);
+            return requests();
         }
 
         @Override
@@ -251,8 +257,12 @@ final class KeyCommands {
         }
 
         @Override
+        protected List<AdminCall> changes(AdminClient client) {
+            return List.of(BackupCalls.checkKey(key, unwrapSample(client)));
+        }
+
+        @Override
         protected String check(AdminClient client) {
-            unwrapSample(client);
             return "tell the cluster that " + keys.holder(spec, key).placeOf(key) + " works";
         }
 
@@ -279,6 +289,12 @@ final class KeyCommands {
         @Override
         protected List<AdminCall> requests() {
             return List.of(BackupCalls.rotateKey(KeyOptions.keyName(key)));
+        }
+
+        @Override
+        protected List<AdminCall> changes(AdminClient client) {
+            check(client);
+            return requests();
         }
 
         @Override

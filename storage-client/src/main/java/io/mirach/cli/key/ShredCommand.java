@@ -147,6 +147,11 @@ abstract class ShredCommand extends ChangeCommand {
     }
 
     @Override
+    protected List<AdminCall> changes(AdminClient client) {
+        return keysLeft(new BackupClient(client)).isEmpty() ? List.of() : requests();
+    }
+
+    @Override
     protected String check(AdminClient client) {
         BackupClient backups = new BackupClient(client);
         List<String> doomed = keysLeft(backups);

@@ -168,33 +168,47 @@ public final class AttachCommand extends ChangeCommand {
         return List.of(VolumeAdminCalls.export(VolumeCommands.checkedName(name), body()));
     }
 
+    private List<HostOrderView> hostsInTheWay(VolumeView volume) {
+        return volume.hosts().stream().filter(order -> !order.mode().goesWith(mode())).toList();
+    }
+
+    private List<String> inTheWay(VolumeView volume, String chosen) {
+        return volume.attachments().stream()
+                .filter(a -> a.nqn().isEmpty())
+                .filter(a -> a.state() != Attachment.State.RELEASING)
+                .filter(
+                        a ->
+                                a.gateway().equals(chosen)
+                                        ? a.mode() != mode()
+                                        : !a.mode().goesWith(mode()))
+                .filter(a -> a.expiresInMs() > 0)
+                .map(AttachmentView::gateway)
+                .toList();
+    }
+
     @Override
-    protected String check(AdminClient client) {
+    protected void checkForOldCluster(AdminClient client) {
         VolumeView volume = client.volume(VolumeCommands.checkedName(name));
-        GatewayView chosen = chosenGateway(client.gateways());
-        List<HostOrderView> hosts =
-                volume.hosts().stream().filter(order -> !order.mode().goesWith(mode())).toList();
+        String chosen = chosenGateway(client.gateways()).name();
+        List<HostOrderView> hosts = hostsInTheWay(volume);
         if (!force) {
             MappedHosts.requireNone(hosts);
         }
-        List<String> inTheWay =
-                volume.attachments().stream()
-                        .filter(a -> a.nqn().isEmpty())
-                        .filter(a -> a.state() != Attachment.State.RELEASING)
-                        .filter(
-                                a ->
-                                        a.gateway().equals(chosen.name())
-                                                ? a.mode() != mode()
-                                                : !a.mode().goesWith(mode()))
-                        .filter(a -> a.expiresInMs() > 0)
-                        .map(AttachmentView::gateway)
-                        .toList();
+        List<String> inTheWay = inTheWay(volume, chosen);
         if (!inTheWay.isEmpty() && !force && !migrate) {
             throw new MirachException(
                             ErrorCode.VOLUME_IN_USE,
                             "volume " + name + " is held by gateway " + String.join(", ", inTheWay))
                     .withRemedy("mirach detach " + name + ", or add --force");
         }
+    }
+
+    @Override
+    protected String check(AdminClient client) {
+        VolumeView volume = client.volume(name);
+        String chosen = gateway.orElseGet(() -> likelyGateways(client.gateways()));
+        List<HostOrderView> hosts = hostsInTheWay(volume);
+        List<String> inTheWay = inTheWay(volume, chosen);
         String also =
                 inTheWay.isEmpty()
                         ? ""
@@ -203,11 +217,18 @@ public final class AttachCommand extends ChangeCommand {
         return "attach volume "
                 + name
                 + " at gateway "
-                + chosen.name()
+                + chosen
                 + also
                 + hosts.stream()
                         .map(order -> ", fencing host " + order.host())
                         .collect(Collectors.joining());
+    }
+
+    /** Several if only the cluster knows which of them may serve the volume's project. */
+    private static String likelyGateways(List<GatewayView> all) {
+        List<GatewayView> up = all.stream().filter(g -> g.state() == GatewayView.State.UP).toList();
+        return (up.isEmpty() ? all : up)
+                .stream().map(GatewayView::name).collect(Collectors.joining(" or "));
     }
 
     private GatewayView chosenGateway(List<GatewayView> gateways) {

@@ -73,6 +73,11 @@ public final class DetachCommand extends EndAttachmentCommand {
     }
 
     @Override
+    protected List<AdminCall> changes(AdminClient client) {
+        return hosts.isEmpty() ? super.changes(client) : requests();
+    }
+
+    @Override
     protected String check(AdminClient client) {
         if (hosts.isEmpty()) {
             return super.check(client);

@@ -123,6 +123,29 @@ abstract class EndAttachmentCommand extends ChangeCommand {
         }
     }
 
+    private static boolean isOrdered(VolumeView volume, String at) {
+        return volume.exports().stream().map(ExportView::gateway).anyMatch(at::equals);
+    }
+
+    private boolean needsDetach(VolumeView volume, String from) {
+        return volume.attachmentAt(from).isPresent() && (forced() || !isOrdered(volume, from));
+    }
+
+    @Override
+    protected List<AdminCall> changes(AdminClient client) {
+        VolumeView volume = client.volume(name);
+        String from = holder(volume);
+        List<AdminCall> calls = new ArrayList<>();
+        if (isOrdered(volume, from)) {
+            calls.add(VolumeAdminCalls.removeExport(name, Optional.of(from)));
+        }
+        if (needsDetach(volume, from)) {
+            calls.add(
+                    VolumeAdminCalls.detach(name, new DetachRequest(forced(), Optional.of(from))));
+        }
+        return calls;
+    }
+
     @Override
     protected String check(AdminClient client) {
         VolumeView volume = client.volume(VolumeCommands.checkedName(name));
@@ -139,11 +162,10 @@ abstract class EndAttachmentCommand extends ChangeCommand {
         Duration limit = limit();
         VolumeView volume = client.volume(VolumeCommands.checkedName(name));
         String from = holder(volume);
-        boolean ordered = volume.exports().stream().map(ExportView::gateway).anyMatch(from::equals);
-        if (ordered) {
+        if (isOrdered(volume, from)) {
             client.removeExport(name, Optional.of(from));
         }
-        if (volume.attachmentAt(from).isPresent() && (forced() || !ordered)) {
+        if (needsDetach(volume, from)) {
             endAttachment(client, from);
         }
         Optional<AttachmentView> seen =

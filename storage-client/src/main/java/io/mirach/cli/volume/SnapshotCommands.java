@@ -125,7 +125,7 @@ public final class SnapshotCommands {
         }
 
         @Override
-        protected String check(AdminClient client) {
+        protected void checkForOldCluster(AdminClient client) {
             List<SnapshotName> snapshots = snapshots();
             for (SnapshotName snapshot : snapshots) {
                 if (client.snapshots(snapshot.volume()).stream()
@@ -135,9 +135,13 @@ public final class SnapshotCommands {
                             "there is a snapshot '" + snapshot + "' already");
                 }
             }
+        }
+
+        @Override
+        protected String check(AdminClient client) {
             return "take snapshot "
                     + String.join(", ", names)
-                    + (snapshots.size() > 1 ? " at one instant" : "");
+                    + (names.size() > 1 ? " at one instant" : "");
         }
 
         @Override
@@ -287,7 +291,7 @@ public final class SnapshotCommands {
         }
 
         @Override
-        protected String check(AdminClient client) {
+        protected void checkForOldCluster(AdminClient client) {
             for (SnapshotName name : snapshots()) {
                 SnapshotView snapshot = client.snapshot(name);
                 if (!deferred && !snapshot.clones().isEmpty()) {
@@ -305,6 +309,10 @@ public final class SnapshotCommands {
                             ErrorCode.SNAPSHOT_PROTECTED, "snapshot " + name + " is protected");
                 }
             }
+        }
+
+        @Override
+        protected String check(AdminClient client) {
             return "delete snapshot " + String.join(", ", names);
         }
 

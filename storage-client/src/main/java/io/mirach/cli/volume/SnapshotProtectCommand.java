@@ -79,7 +79,7 @@ final class SnapshotProtectCommand extends ChangeCommand {
     }
 
     @Override
-    protected String check(AdminClient client) {
+    protected void checkForOldCluster(AdminClient client) {
         SnapshotName snapshot = SnapshotCommands.parsed(name);
         SnapshotView view = client.snapshot(snapshot);
         long now = MirachCommand.contextOf(spec).clock().currentTimeMs();
@@ -100,6 +100,11 @@ final class SnapshotProtectCommand extends ChangeCommand {
                                     + Instant.ofEpochMilli(lockedUntilMs))
                     .withRemedy("wait until then; a later date can be set");
         }
+    }
+
+    @Override
+    protected String check(AdminClient client) {
+        SnapshotName snapshot = SnapshotCommands.parsed(name);
         return off ? "protect " + snapshot + " no longer" : "protect snapshot " + snapshot;
     }
 

@@ -80,11 +80,8 @@ final class SnapshotRollbackCommand extends ChangeCommand {
     }
 
     @Override
-    protected String check(AdminClient client) {
-        choose(client);
-        SnapshotName snapshot = SnapshotCommands.parsed(name);
-        client.snapshot(snapshot);
-        VolumeView volume = client.volume(snapshot.volume());
+    protected void checkForOldCluster(AdminClient client) {
+        VolumeView volume = client.volume(SnapshotCommands.parsed(name).volume());
         MappedHosts.requireNone(volume);
         if (!volume.gateways().isEmpty()) {
             throw new MirachException(
@@ -102,6 +99,20 @@ final class SnapshotRollbackCommand extends ChangeCommand {
                     ErrorCode.SNAPSHOT_EXISTS,
                     "there is a snapshot '" + volume.name() + "@" + keepAs.get() + "' already");
         }
+    }
+
+    @Override
+    protected List<AdminCall> changes(AdminClient client) {
+        check(client);
+        return requests();
+    }
+
+    @Override
+    protected String check(AdminClient client) {
+        choose(client);
+        SnapshotName snapshot = SnapshotCommands.parsed(name);
+        client.snapshot(snapshot);
+        VolumeView volume = client.volume(snapshot.volume());
         return "make volume "
                 + volume.name()
                 + " what it was at "
@@ -121,6 +132,7 @@ final class SnapshotRollbackCommand extends ChangeCommand {
         SnapshotName snapshot = SnapshotCommands.parsed(name);
         String what = check(client);
         if (keepAs.isEmpty() && !yes) {
+            requireAccepted(client);
             confirm("This will " + what + ".", snapshot.volume());
         }
         client.rollBack(snapshot, body());

@@ -96,8 +96,12 @@ final class SnapshotScheduleCommand extends ChangeCommand {
     }
 
     @Override
-    protected String check(AdminClient client) {
+    protected void checkForOldCluster(AdminClient client) {
         client.volume(VolumeCommands.checkedName(name));
+    }
+
+    @Override
+    protected String check(AdminClient client) {
         return "take snapshots of volume " + name + ": " + wording(body().schedule());
     }
 

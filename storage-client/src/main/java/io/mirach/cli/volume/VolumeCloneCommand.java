@@ -108,8 +108,7 @@ final class VolumeCloneCommand extends ChangeCommand {
     }
 
     @Override
-    protected String check(AdminClient client) {
-        choose(client);
+    protected void checkForOldCluster(AdminClient client) {
         CloneRequest body = body();
         long parentBytes =
                 snapshot()
@@ -127,6 +126,16 @@ final class VolumeCloneCommand extends ChangeCommand {
             throw new MirachException(
                     ErrorCode.VOLUME_EXISTS, "there is a volume '" + name + "' already");
         }
+    }
+
+    @Override
+    protected List<AdminCall> changes(AdminClient client) {
+        choose(client);
+        return requests();
+    }
+
+    @Override
+    protected String check(AdminClient client) {
         return "clone " + parent + " as volume " + name;
     }
 

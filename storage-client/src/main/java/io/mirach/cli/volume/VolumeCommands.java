@@ -166,14 +166,18 @@ public final class VolumeCommands {
         }
 
         @Override
-        protected String check(AdminClient client) {
-            CreateVolumeRequest body = body();
+        protected void checkForOldCluster(AdminClient client) {
             if (client.volumes().stream()
                     .anyMatch(v -> v.name().equals(name) && v.state() != Volume.State.DELETING)) {
                 throw new MirachException(
                         ErrorCode.VOLUME_EXISTS, "there is a volume '" + name + "' already");
             }
             pool.ifPresent(new PoolClient(client)::one);
+        }
+
+        @Override
+        protected String check(AdminClient client) {
+            CreateVolumeRequest body = body();
             return "create volume " + name + " of " + ByteSize.format(body.sizeBytes());
         }
 
@@ -347,8 +351,7 @@ public final class VolumeCommands {
         }
 
         @Override
-        protected String check(AdminClient client) {
-            requireOneFate();
+        protected void checkForOldCluster(AdminClient client) {
             for (String name : names) {
                 VolumeView volume = client.volume(checkedName(name));
                 MappedHosts.requireNone(volume);
@@ -371,6 +374,10 @@ public final class VolumeCommands {
                             .withRemedy("to delete them too, add --with-snapshots");
                 }
             }
+        }
+
+        @Override
+        protected String check(AdminClient client) {
             return "delete volume "
                     + String.join(", ", names)
                     + (withSnapshots ? " with all snapshots" : "")

@@ -45,6 +45,12 @@ final class VolumeFlattenCommand extends ChangeCommand {
     }
 
     @Override
+    protected List<AdminCall> changes(AdminClient client) {
+        parent(client.volume(name));
+        return requests();
+    }
+
+    @Override
     protected String check(AdminClient client) {
         return "copy what volume " + name + " reads from " + parent(client.volume(name));
     }

@@ -39,7 +39,7 @@ final class VolumeRenameCommand extends ChangeCommand {
     }
 
     @Override
-    protected String check(AdminClient client) {
+    protected void checkForOldCluster(AdminClient client) {
         VolumeView volume = client.volume(name);
         MappedHosts.requireNone(volume);
         if (!volume.gateways().isEmpty()) {
@@ -56,6 +56,10 @@ final class VolumeRenameCommand extends ChangeCommand {
             throw new MirachException(
                     ErrorCode.VOLUME_EXISTS, "there is a volume '" + newName + "' already");
         }
+    }
+
+    @Override
+    protected String check(AdminClient client) {
         return "rename volume " + name + " to " + newName;
     }
 

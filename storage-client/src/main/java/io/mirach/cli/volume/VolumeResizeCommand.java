@@ -71,7 +71,7 @@ final class VolumeResizeCommand extends ChangeCommand {
     }
 
     @Override
-    protected String check(AdminClient client) {
+    protected void checkForOldCluster(AdminClient client) {
         ResizeRequest body = body();
         VolumeView now = client.volume(name);
         if (body.sizeBytes() < now.sizeBytes()) {
@@ -89,6 +89,12 @@ final class VolumeResizeCommand extends ChangeCommand {
                         .withRemedy("mirach detach " + name);
             }
         }
+    }
+
+    @Override
+    protected String check(AdminClient client) {
+        ResizeRequest body = body();
+        VolumeView now = client.volume(name);
         return "resize volume "
                 + name
                 + " from "

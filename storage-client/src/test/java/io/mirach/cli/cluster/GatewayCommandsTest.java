@@ -111,7 +111,7 @@ class GatewayCommandsTest extends CliOnFakeServer {
                 .contains("CONFLICT: gateway 'alive' is up");
         assertThat(run("gateway", "rm", "none").exitCode()).isEqualTo(5);
         assertThat(run("gateway", "rm", "a b", "--curl").out()).contains("/v1/gateways/a%20b");
-        assertThat(server.calls()).allMatch(call -> call.startsWith("GET "));
+        assertThat(server.calls()).allMatch(call -> call.matches("GET .*|POST /v1/dry-run"));
     }
 
     @Test

@@ -59,7 +59,7 @@ class PgRecoverCommandTest extends CliOnFakeServer {
                 .contains("node-2: not heard for 70 s, applied entry 97")
                 .contains("known to be missing: 7")
                 .contains("db, vm1; nothing is changed");
-        assertThat(server.received()).hasSize(1);
+        assertThat(server.calls()).containsExactly("POST /v1/dry-run", LOOK);
     }
 
     @Test
@@ -119,7 +119,12 @@ class PgRecoverCommandTest extends CliOnFakeServer {
         CliRun run = run("pg", "recover", "pg3", "--empty", "--accept-data-loss", "--yes");
         assertThat(run.exitCode()).isZero();
         assertThat(run.out()).contains("pg3 begins anew, empty, on node-1");
-        assertThat(server.received().get(2).body().orElseThrow().toString())
+        assertThat(
+                        server.received()
+                                .get(server.calls().indexOf(ORDER))
+                                .body()
+                                .orElseThrow()
+                                .toString())
                 .contains("\"empty\":true");
         assertThat(run("pg", "recover", "pg3", "--empty", "--from", "node-1", "--dry-run").err())
                 .contains("INVALID_ARGUMENT");

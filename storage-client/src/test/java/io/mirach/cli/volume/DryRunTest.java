@@ -33,7 +33,7 @@ class DryRunTest extends CliOnFakeServer {
                         "would create volume vm1 of 1 GiB; nothing is changed (--dry-run)\n",
                         "would delete volume vm1; nothing is changed (--dry-run)\n",
                         "would attach volume vm1 at gateway gw; nothing is changed (--dry-run)\n");
-        assertThat(server.calls()).allMatch(call -> call.startsWith("GET "));
+        assertThat(server.calls()).allMatch(call -> call.matches("GET .*|POST /v1/dry-run"));
     }
 
     @Test
@@ -74,6 +74,34 @@ class DryRunTest extends CliOnFakeServer {
                 .startsWith("would attach volume vm1 at gateway gw, taking it from gateway other;");
         assertThat(run("attach", "vm1", "--gateway", "gw", "--migrate", "--dry-run").out())
                 .startsWith("would attach volume vm1 at gateway gw, beside gateway other;");
+    }
+
+    @Test
+    void theClustersVerdictReplacesTheCommandsOwnRules() {
+        server.on("POST /v1/dry-run", "")
+                .refuse("POST /v1/dry-run", "OVER_QUOTA", "too much", "")
+                .refuse("POST /v1/dry-run", "UNSUPPORTED_VERSION", "the node is too old", "");
+        assertThat(run("volume", "rm", "a", "b", "--dry-run").exitCode()).isZero();
+        assertThat(server.received().get(0).body().orElseThrow().findValuesAsText("path"))
+                .containsExactly("/v1/volumes/a", "/v1/volumes/b");
+        assertThat(run("volume", "rm", "a", "--dry-run").exitCode()).isEqualTo(4);
+        assertThat(run("volume", "rm", "a", "--dry-run").err()).contains("the node is too old");
+        assertThat(server.calls()).containsOnly("POST /v1/dry-run");
+    }
+
+    @Test
+    void anOldLeaderOrLevelNeverGetsTheChange() {
+        server.raw("POST /v1/dry-run", 404, "{\"code\":\"INVALID_ARGUMENT\"}")
+                .refuse(
+                        "POST /v1/dry-run",
+                        "UNSUPPORTED_VERSION",
+                        "a dry run needs a cluster at level 5",
+                        "")
+                .on("GET /v1/volumes/vm1", held("other", Attachment.State.LIVE));
+        for (int answer = 0; answer < 2; answer++) {
+            assertThat(run("volume", "rm", "vm1", "--dry-run").err()).contains("VOLUME_IN_USE");
+        }
+        assertThat(server.calls()).containsOnly("POST /v1/dry-run", "GET /v1/volumes/vm1");
     }
 
     @Test

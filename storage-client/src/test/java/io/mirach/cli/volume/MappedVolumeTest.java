@@ -144,7 +144,7 @@ class MappedVolumeTest extends CliOnFakeServer {
         assertThat(run.exitCode()).isEqualTo(4);
         assertThat(run.err())
                 .contains("is mapped for host nqn.a", "mirach detach vm1 --host nqn.a");
-        assertThat(server.calls()).allMatch(call -> call.startsWith("GET "));
+        assertThat(server.calls()).allMatch(call -> call.matches("GET .*|POST /v1/dry-run"));
     }
 
     @Test
@@ -160,7 +160,7 @@ class MappedVolumeTest extends CliOnFakeServer {
                 .contains("one of two paths to: vm1");
         assertThat(run("detach", "vm1", "--host", "nqn.a", "--dry-run").out())
                 .startsWith("would take volume vm1 from host nqn.a");
-        assertThat(server.calls()).allMatch(call -> call.startsWith("GET "));
+        assertThat(server.calls()).allMatch(call -> call.matches("GET .*|POST /v1/dry-run"));
     }
 
     @Test

@@ -57,7 +57,7 @@ class SnapshotRollbackCommandTest extends CliOnFakeServer {
     void rollbackOfAVolumeInUseSaysWhatToDo() {
         server.on("GET /v1/volumes/vm1/snapshots/s", snapshot())
                 .on("GET /v1/volumes/vm1", held("gw", Attachment.State.LIVE));
-        CliRun run = run("snapshot", "rollback", "vm1@s", "--yes");
+        CliRun run = run("snapshot", "rollback", "vm1@s");
         assertThat(run.exitCode()).isEqualTo(4);
         assertThat(run.err())
                 .contains("VOLUME_IN_USE", "remedy: stop its guest, then: mirach detach vm1");

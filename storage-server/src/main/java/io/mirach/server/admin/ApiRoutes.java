@@ -12,13 +12,19 @@ import io.mirach.server.admin.http.Query;
 import io.mirach.server.admin.http.Route;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The table of the admin API's routes and their handlers. It needs no node until it is installed,
  * so the build can describe it.
  */
 final class ApiRoutes {
-    private record Row(Route route, RouteDraft.Order<ThisNode> handler) {}
+    private static final String BETWEEN_NODES = "Between nodes";
+
+    /**
+     * @param checks empty if the route has no dry run
+     */
+    record Row(Route route, RouteDraft.Order<ThisNode> handler, Optional<DryRuns.Checks> checks) {}
 
     private final List<Row> rows;
     private final String subject;
@@ -40,6 +46,7 @@ final class ApiRoutes {
         WatchRoutes.add(routes.about("Watching"));
         AccessRoutes.add(routes.about("Access"));
         SessionRoutes.add(routes.about("Access"));
+        new DryRuns(routes.rows).addTo(routes);
         return routes;
     }
 
@@ -50,7 +57,11 @@ final class ApiRoutes {
 
     /** For what only nodes call. */
     ApiRoutes betweenNodes() {
-        return about("Between nodes");
+        return about(BETWEEN_NODES);
+    }
+
+    boolean isBetweenNodes() {
+        return subject.equals(BETWEEN_NODES);
     }
 
     String subject() {
@@ -69,8 +80,8 @@ final class ApiRoutes {
         return new RouteDraft(this, HandlerType.DELETE, path, permission).destroys();
     }
 
-    void add(Route route, RouteDraft.Order<ThisNode> handler) {
-        rows.add(new Row(route, handler));
+    void add(Route route, RouteDraft.Order<ThisNode> handler, Optional<DryRuns.Checks> checks) {
+        rows.add(new Row(route, handler, checks));
     }
 
     List<Route> table() {
@@ -92,15 +103,10 @@ final class ApiRoutes {
     private static void serve(Row row, ThisNode node, Context request) throws InterruptedException {
         Route route = row.route();
         node.callers().require(request, route.permission());
-        Query query = Query.read(request, route);
+        Query.read(request, route);
         Exchange.current().admit(request, route);
         HttpMessages.requireSafeMethodToRead(request);
-        if (route.input().destroys()) {
-            query.requireUnderstood();
-        }
-        if (route.method().equals(HandlerType.DELETE)) {
-            HttpMessages.requireNoBody();
-        }
+        HttpMessages.requireUnderstood(request, route);
         row.handler().carryOut(node, request);
         IfMatch.finishRead(request);
     }

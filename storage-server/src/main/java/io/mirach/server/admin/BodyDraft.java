@@ -23,6 +23,11 @@ record BodyDraft<B>(RouteDraft route, Function<Context, B> reader) {
         void carryOut(S source, Context request, B body) throws InterruptedException;
     }
 
+    BodyDraft<B> dryRunHere(Order<ThisNode, B> check) {
+        route.dryRunHere(orderWithBody(check));
+        return this;
+    }
+
     <T> void answers(Class<T> type, View<ClusterAdmin, B, T> view) {
         route.answers(type, withBody(view));
     }
@@ -42,6 +47,10 @@ record BodyDraft<B>(RouteDraft route, Function<Context, B> reader) {
 
     void does(Order<ClusterAdmin, B> order) {
         route.does(orderWithBody(order));
+    }
+
+    void doesHere(Order<ThisNode, B> order) {
+        route.doesHere(orderWithBody(order));
     }
 
     <T> void answersHere(Class<T> type, View<ThisNode, B, T> view) {

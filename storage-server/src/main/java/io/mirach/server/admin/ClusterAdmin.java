@@ -21,6 +21,7 @@ import io.mirach.server.admin.health.BackupHealth;
 import io.mirach.server.admin.health.RecoveredCluster;
 import io.mirach.server.admin.health.SecurityReport;
 import io.mirach.server.admin.health.StatusAdmin;
+import io.mirach.server.admin.leader.DryRun;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.admin.leader.Outlook;
 import io.mirach.server.admin.node.DiskAdmin;
@@ -129,6 +130,17 @@ public final class ClusterAdmin {
     ClusterAdmin as(Caller caller, String action) {
         return new ClusterAdmin(
                 parts, leader.as(caller, action), creationsUnderWay, counts, dispatch, slots);
+    }
+
+    /** See {@link MetaLeader#in}. */
+    ClusterAdmin in(DryRun run) {
+        return new ClusterAdmin(
+                parts,
+                leader.in(run),
+                new ConcurrentHashMap<>(),
+                counts,
+                dispatch,
+                new NewSlots(parts.map()::image, parts.observations()));
     }
 
     /** The cluster as this node knows it. */

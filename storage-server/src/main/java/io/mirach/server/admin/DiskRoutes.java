@@ -57,6 +57,7 @@ final class DiskRoutes {
                 .post(Routes.NODE_PREPARE_DISK, Permission.REPLICATE)
                 .named("prepareDisk", "Have this node prepare a folder as a data dir")
                 .body(AddDiskRequest.class)
+                .dryRunHere((node, request, body) -> node.control().checkDir(body.path()))
                 .answersHere(
                         DataDir.class,
                         (node, request, body) -> node.control().prepareDir(body.path()));

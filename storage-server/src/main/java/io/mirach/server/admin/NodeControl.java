@@ -17,4 +17,9 @@ public interface NodeControl {
      * Idempotent; needs level 4.
      */
     DataDir prepareDir(String path);
+
+    /**
+     * Fails if {@link #prepareDir} would refuse the folder for its place or content. Only reads.
+     */
+    void checkDir(String path);
 }

@@ -43,6 +43,7 @@ final class RouteDraft {
     private Optional<Class<?>> body = Optional.empty();
     private boolean repeatable;
     private boolean destroys;
+    private Optional<DryRuns.Checks> checks = Optional.empty();
     private Order<ThisNode> first = (node, request) -> {};
 
     RouteDraft(ApiRoutes routes, HandlerType method, String path, Permission permission) {
@@ -85,6 +86,11 @@ final class RouteDraft {
         return this;
     }
 
+    /** What a dry run does instead of a handler that runs on this node. */
+    void dryRunHere(Order<ThisNode> check) {
+        checks = Optional.of(new DryRuns.Checks(check, Optional.empty()));
+    }
+
     <B> BodyDraft<B> body(Class<B> type) {
         return body(type, HttpMessages::body);
     }
@@ -117,20 +123,20 @@ final class RouteDraft {
     }
 
     <T> void answers(Class<T> type, View<ClusterAdmin, T> view) {
-        onLeader(new Output.One(type), answering(view));
+        onLeader(new Output.One(type), answering(view), view::of);
     }
 
     <T> void lists(Class<T> type, View<ClusterAdmin, List<T>> view) {
-        onLeader(new Output.Many(type), answering(view));
+        onLeader(new Output.Many(type), answering(view), view::of);
     }
 
     /** A list that may be larger than the heap. */
     <T> void streams(Class<T> type, View<ClusterAdmin, Stream<T>> view) {
-        onLeader(new Output.Many(type), answering(view));
+        onLeader(new Output.Many(type), answering(view), view::of);
     }
 
     void does(Order<ClusterAdmin> order) {
-        onLeader(new Output.None(), obeying(order));
+        onLeader(new Output.None(), obeying(order), order);
     }
 
     <T> void answersHere(Class<T> type, View<ThisNode, T> view) {
@@ -175,12 +181,18 @@ final class RouteDraft {
 
     private static <S> Order<S> obeying(Order<S> order) {
         return (source, request) -> {
-            order.carryOut(source, request);
+            // First, since an order that forwards the request sets the leader's status.
             request.status(HttpStatus.NO_CONTENT);
+            order.carryOut(source, request);
         };
     }
 
-    private void onLeader(Output output, Order<ClusterAdmin> handler) {
+    private void onLeader(
+            Output output, Order<ClusterAdmin> handler, Order<ClusterAdmin> withoutAnswer) {
+        // Backup workers report to the dispatcher, which writes to the log by itself.
+        if (!method.equals(HandlerType.GET) && !routes.isBetweenNodes()) {
+            checks = Optional.of(new DryRuns.Checks(first, Optional.of(withoutAnswer)));
+        }
         add(
                 output,
                 (node, request) -> {
@@ -194,6 +206,6 @@ final class RouteDraft {
         var input =
                 new Route.Input(
                         List.copyOf(parameters), Map.copyOf(guarded), body, repeatable, destroys);
-        routes.add(new Route(method, path, permission, name, input, output), handler);
+        routes.add(new Route(method, path, permission, name, input, output), handler, checks);
     }
 }

@@ -40,12 +40,7 @@ record ThisNode(
             throws InterruptedException {
         AdminServer.Membership member = member();
         if (member.admin().leads()) {
-            RequestLevel.require(request, member.admin()::level);
-            for (var guarded : Exchange.current().route().input().guarded().entrySet()) {
-                if (Query.of(request).isSet(guarded.getKey())) {
-                    callers.require(request, guarded.getValue());
-                }
-            }
+            requireParameters(request);
             ClusterAdmin admin =
                     member.admin().as(ApiCallers.of(request), ApiCallers.action(request));
             try {
@@ -57,6 +52,16 @@ record ThisNode(
             throw MirachException.notLeader(Optional.empty());
         } else {
             forward(member, request);
+        }
+    }
+
+    /** On the leader: fails if a parameter or header needs a higher level or another permission. */
+    void requireParameters(Context request) {
+        RequestLevel.require(request, member().admin()::level);
+        for (var guarded : Exchange.current().route().input().guarded().entrySet()) {
+            if (Query.of(request).isSet(guarded.getKey())) {
+                callers.require(request, guarded.getValue());
+            }
         }
     }
 

@@ -5,7 +5,6 @@ import io.mirach.client.transport.EventLoops;
 import io.mirach.client.transport.Pulse;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
-import io.mirach.model.DataDir;
 import io.mirach.model.StorageNode;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
@@ -315,8 +314,8 @@ public final class ClusterMember implements AutoCloseable {
         }
     }
 
-    DataDir prepareDir(String path) {
-        return newDirs.prepare(path);
+    NewDirs newDirs() {
+        return newDirs;
     }
 
     ClusterImage topology() {

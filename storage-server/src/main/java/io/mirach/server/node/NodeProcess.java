@@ -13,6 +13,7 @@ import io.mirach.server.admin.NodeControl;
 import io.mirach.server.metadata.NodeCommand;
 import io.mirach.server.metadata.TrustCommand;
 import io.mirach.server.node.config.NodeConfig;
+import io.mirach.server.node.dir.NewDirs;
 import io.mirach.server.node.dir.NodeIdentity;
 import io.mirach.server.node.forming.ClusterInit;
 import io.mirach.server.node.forming.NodeFormation;
@@ -144,12 +145,21 @@ public final class NodeProcess implements AutoCloseable, NodeControl {
 
     @Override
     public DataDir prepareDir(String path) {
+        return newDirs().prepare(path);
+    }
+
+    @Override
+    public void checkDir(String path) {
+        newDirs().check(path);
+    }
+
+    private NewDirs newDirs() {
         return member.orElseThrow(
                         () ->
                                 new MirachException(
                                         ErrorCode.NOT_INITIALISED,
                                         "this node takes part in no cluster"))
-                .prepareDir(path);
+                .newDirs();
     }
 
     private void requireRunning() {

@@ -58,6 +58,9 @@ class AdminServerTest {
 
     private final class FakeNode implements NodeControl {
         @Override
+        public void checkDir(String path) {}
+
+        @Override
         public DataDir prepareDir(String path) {
             throw new UnsupportedOperationException();
         }

@@ -21,12 +21,13 @@ import java.util.Map;
 import java.util.Optional;
 
 /** The worker and the key officer of {@code docs/http-backups.md}, and what its words stand for. */
-final class BackupExamples implements AutoCloseable {
+public final class BackupExamples implements AutoCloseable {
     private final Map<String, String> words = new HashMap<>();
     private final KeyFiles keys;
     private final BackupWorker worker;
 
-    BackupExamples(InProcessCluster cluster, Path folder) throws IOException {
+    public BackupExamples(InProcessCluster cluster, Path folder, Credentials credentials)
+            throws IOException {
         Path keyFolder = folder.resolve("keys");
         keys = new KeyFiles(keyFolder);
         words.put("KEY", keys.create());
@@ -38,11 +39,11 @@ final class BackupExamples implements AutoCloseable {
                         "worker",
                         "host",
                         cluster.admin()::endpoints,
-                        Credentials.NONE,
+                        credentials,
                         Clock.systemUTC());
     }
 
-    String filled(String example) {
+    public String filled(String example) {
         String text = example;
         for (Map.Entry<String, String> word : words.entrySet()) {
             text = text.replace(word.getKey(), word.getValue());
@@ -50,7 +51,7 @@ final class BackupExamples implements AutoCloseable {
         return text;
     }
 
-    void heard(HttpResponse<String> answer) throws IOException {
+    public void heard(HttpResponse<String> answer) throws IOException {
         JsonNode view = Json.mapper().readTree(answer.body());
         if (view.has("sample")) {
             WrappedKey sample = Json.mapper().treeToValue(view.get("sample"), WrappedKey.class);

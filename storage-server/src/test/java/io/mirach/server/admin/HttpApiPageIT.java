@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mirach.admin.Routes;
 import io.mirach.server.InProcessCluster;
 import io.mirach.server.admin.openapi.DescribedApi;
+import io.mirach.tls.Credentials;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -70,7 +71,7 @@ class HttpApiPageIT {
             }
             assertThat(wrong).isEmpty();
             assertThat(count).isGreaterThan(50);
-            try (BackupExamples backups = new BackupExamples(cluster, folder)) {
+            try (BackupExamples backups = new BackupExamples(cluster, folder, Credentials.NONE)) {
                 follow(backups, cluster.httpAddresses().get(0), described);
             }
         }

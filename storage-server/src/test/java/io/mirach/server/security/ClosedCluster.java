@@ -146,10 +146,12 @@ final class ClosedCluster implements AutoCloseable {
 
     /** As {@code mirach gateway add} and {@code mirach gateway join} do it. */
     Credentials gateway(String name, String... projects) {
-        JoinCode code =
-                JoinCode.parse(
-                        "gateway",
-                        access().invite(GrantRequest.of(Role.GATEWAY, name, projects)).code());
+        return gateway(GrantRequest.of(Role.GATEWAY, name, projects));
+    }
+
+    Credentials gateway(GrantRequest grant) {
+        String name = grant.name();
+        JoinCode code = JoinCode.parse("gateway", access().invite(grant).code());
         Keyring keyring = gatewayKeyring(name);
         JoinView joined =
                 MachineJoin.redeem(

@@ -20,6 +20,11 @@ public record WrappedKey(String key, String wrapped, String check) {
         Objects.requireNonNull(check, "check");
     }
 
+    /** Stands for a key of that kind that is not created yet, in a dry run. */
+    public static String placeholder(String kind) {
+        return kind + "-" + "0".repeat(32);
+    }
+
     /** Names are random, and begin with the kind of their key's holder. */
     public static String checkName(String key) {
         if (!NAME.matcher(key).matches()) {

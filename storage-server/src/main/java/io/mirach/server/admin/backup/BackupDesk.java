@@ -173,11 +173,7 @@ public final class BackupDesk {
         CompletableFuture<String> asked = workers().ask(question, worker);
         try {
             for (long waitedMs = 0; !awaits(asked); waitedMs += POLL_MS) {
-                // A worker that runs asks within that time.
-                if (workers().areMissing()
-                        || (workers().alive().isEmpty() && waitedMs > 3 * IDLE_POLL_MS)) {
-                    throw noWorker();
-                }
+                requireWorkers(waitedMs);
                 if (waitedMs > QUESTION_MS) {
                     throw new MirachException(
                                     ErrorCode.TIMEOUT, "the backup worker has not answered in time")
@@ -191,6 +187,22 @@ public final class BackupDesk {
                     ErrorCode.MALFORMED, "the backup worker's answer cannot be read", e);
         } finally {
             asked.cancel(false);
+        }
+    }
+
+    /** Fails as {@link #ask} does if no worker runs. */
+    void awaitWorker() {
+        for (long waitedMs = 0; workers().alive().isEmpty(); waitedMs += POLL_MS) {
+            requireWorkers(waitedMs);
+            awaits(new CompletableFuture<>());
+        }
+    }
+
+    private void requireWorkers(long waitedMs) {
+        // A worker that runs asks within that time.
+        if (workers().areMissing()
+                || (workers().alive().isEmpty() && waitedMs > 3 * IDLE_POLL_MS)) {
+            throw noWorker();
         }
     }
 

@@ -44,6 +44,11 @@ public final class ChainAdmin {
         Optional<UUID> known =
                 Optional.ofNullable(desk.backups().stores().get(request.name()))
                         .map(BackupStore::id);
+        if (desk.leader().isDryRun()) {
+            desk.awaitWorker();
+        }
+        // The worker tries the store by writing to it.
+        desk.leader().stopIfDryRun();
         BackupStore store =
                 desk.ask(
                         new BackupJob.TryStore(request.name(), request.address(), known),
@@ -164,8 +169,10 @@ public final class ChainAdmin {
 
     private ChainView upkeep(UUID id, BackupChange order) {
         Chain chain = desk.backups().chain(id);
-        Stream.of(BackupJob.Chore.values())
-                .forEach(chore -> desk.workers().forget(BackupPlan.subjectOf(chain, chore)));
+        if (!desk.leader().isDryRun()) {
+            Stream.of(BackupJob.Chore.values())
+                    .forEach(chore -> desk.workers().forget(BackupPlan.subjectOf(chain, chore)));
+        }
         desk.change(order);
         return desk.reports().chain(id);
     }

@@ -277,7 +277,10 @@ public final class FollowerAdmin {
         if (request.lossless()
                 && !(caughtUp
                         && follower.members().stream()
-                                .allMatch(member -> member.content().backup().last()))) {
+                                .allMatch(
+                                        member ->
+                                                afterCatchUp(follower, member.content().backup())
+                                                        .last()))) {
             throw new MirachException(
                             ErrorCode.CONFLICT,
                             caughtUp
@@ -294,11 +297,27 @@ public final class FollowerAdmin {
         return new PromotionView(members, caughtUp);
     }
 
+    /** A dry run has not caught up, so it asks the store for the chain's newest backup. */
+    private Backup afterCatchUp(Follower follower, Backup held) {
+        if (!desk.leader().isDryRun()) {
+            return held;
+        }
+        BackupStore store = desk.backups().store(follower.store());
+        String chain = held.id().chain().toString();
+        return desk.ask(
+                new BackupJob.Find(store, chain, Optional.empty(), Optional.empty(), Set.of()),
+                Backup.class);
+    }
+
     /** Waits briefly for the store, and longer for a worker that has found something to apply. */
     private boolean catchUp(long id) {
         Follower begun = standby(id);
         if (begun.phase() != Follower.Phase.FOLLOWING) {
             return false;
+        }
+        if (desk.leader().isDryRun()) {
+            // Catching up would write to the volumes.
+            return true;
         }
         String subject = BackupPlan.subjectOf(begun);
         CompletableFuture<String> polled = desk.workers().nextJob(subject);

@@ -54,6 +54,10 @@ public final class KeyAdmin {
     }
 
     private WrappedKey sample(String key) {
+        if (desk.leader().isDryRun() && key.endsWith(WrappedKey.placeholder(""))) {
+            desk.awaitWorker();
+            return new WrappedKey(key, "", "");
+        }
         return sampleOfAll(
                 desk.workers().alive(),
                 (worker, other) ->

@@ -195,6 +195,7 @@ public final class AccessAdmin {
     }
 
     private void await(Duration patience, String otherwise, Predicate<ClusterImage> done) {
+        leader.stopIfDryRun();
         if (!patience.isZero() && !done.test(leader.settled(done, patience.toMillis()))) {
             throw late(otherwise, patience);
         }

@@ -147,7 +147,11 @@ public final class GatewayAdmin {
         if (trusted && (force || !registered)) {
             leader.changeTrust(revocation);
         }
-        for (VolumeAccess access : (force ? leader.image() : image).access().values()) {
+        leader.inSteps(() -> withdraw(force ? leader.image() : image, name, why, registered));
+    }
+
+    private void withdraw(ClusterImage image, String name, String why, boolean registered) {
+        for (VolumeAccess access : image.access().values()) {
             if (access.heldBy(name).isPresent()) {
                 leader.change(new AccessCommand.Revoke(access.volume(), name, why));
             } else if (access.exportAt(name).isPresent()) {

@@ -281,9 +281,9 @@ public final class ApiCallers {
                 switch (code) {
                     case UNAUTHENTICATED, FORBIDDEN -> true;
                     case NO_SUCH_VOLUME, NO_SUCH_PROJECT ->
-                            caller.role().isTenant() || !HttpMessages.isRead(request);
+                            caller.role().isTenant() || HttpMessages.mayChange(request);
                     default ->
-                            !HttpMessages.isRead(request)
+                            HttpMessages.mayChange(request)
                                     && (code == ErrorCode.NO_SPACE
                                             || HttpStatus.isClientError(
                                                     ErrorView.httpStatusOf(code)));

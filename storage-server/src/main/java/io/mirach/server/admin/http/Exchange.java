@@ -103,6 +103,18 @@ public final class Exchange {
         return route.orElseThrow();
     }
 
+    /** Until the result is run, handlers get the route and body of a call in a dry run. */
+    Runnable substitute(Route inner, byte[] innerBody) {
+        Optional<Route> ownRoute = route;
+        Optional<byte[]> ownBody = body;
+        route = Optional.of(inner);
+        body = Optional.of(innerBody);
+        return () -> {
+            route = ownRoute;
+            body = ownBody;
+        };
+    }
+
     private Shares kindOf(Context routed, Route route) {
         if (ApiCallers.of(routed).role() == Role.STRANGER) {
             return places.strangers;

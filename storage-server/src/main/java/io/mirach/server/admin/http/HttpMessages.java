@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
+import io.mirach.admin.Routes;
 import io.mirach.model.VolumeName;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
@@ -25,6 +26,10 @@ public final class HttpMessages {
     static boolean isRead(Context request) {
         return request.method().equals(HandlerType.GET)
                 || request.method().equals(HandlerType.HEAD);
+    }
+
+    static boolean mayChange(Context request) {
+        return !isRead(request) && !request.path().matches(Routes.DRY_RUN + "/?");
     }
 
     /** The path's name of a volume, or of a project. */
@@ -73,8 +78,18 @@ public final class HttpMessages {
         }
     }
 
+    /** A request that can destroy data must have no part that its route would ignore. */
+    public static void requireUnderstood(Context request, Route route) {
+        if (route.input().destroys()) {
+            Query.of(request).requireUnderstood();
+        }
+        if (route.method().equals(HandlerType.DELETE)) {
+            requireNoBody();
+        }
+    }
+
     /** What a deletion is about stands in its path and query; a body would be passed over. */
-    public static void requireNoBody() {
+    private static void requireNoBody() {
         if (!new String(Exchange.current().body(), StandardCharsets.UTF_8)
                 .strip()
                 .matches("|null|\"\"|\\{\\s*}")) {

@@ -109,7 +109,7 @@ public final class LeaderForwarding {
                     return;
                 }
             } catch (IOException e) {
-                if (!read && !neverSent(e)) {
+                if (HttpMessages.mayChange(request) && !neverSent(e)) {
                     throw new MirachException(
                             ErrorCode.UNKNOWN_OUTCOME,
                             "the request was passed on to the meta leader at "

@@ -68,6 +68,7 @@ public final class MetaLeader {
     private final Caller caller;
     private final String action;
     private final ProjectFilter filter;
+    private final Optional<DryRun> dryRun;
     // Whether the request that this serves has logged a change.
     private volatile boolean changed;
     // How many of its changes have no outcome yet.
@@ -91,9 +92,10 @@ public final class MetaLeader {
         this.caller = Caller.stranger("");
         this.action = "";
         this.filter = new ProjectFilter();
+        this.dryRun = Optional.empty();
     }
 
-    private MetaLeader(MetaLeader same, Caller caller, String action) {
+    private MetaLeader(MetaLeader same, Caller caller, String action, Optional<DryRun> dryRun) {
         this.map = same.map;
         this.meta = same.meta;
         this.observations = same.observations;
@@ -103,7 +105,11 @@ public final class MetaLeader {
         this.connections = same.connections;
         this.caller = caller;
         this.action = action;
-        this.filter = same.filter.forRequest(caller.tenant());
+        // Other requests must not build on a map that was never logged.
+        this.filter =
+                (dryRun.isPresent() ? new ProjectFilter() : same.filter)
+                        .forRequest(caller.tenant());
+        this.dryRun = dryRun;
     }
 
     /**
@@ -111,7 +117,26 @@ public final class MetaLeader {
      * project.
      */
     public MetaLeader as(Caller who, String request) {
-        return new MetaLeader(this, who, request);
+        return new MetaLeader(this, who, request, dryRun);
+    }
+
+    /** The same leader, whose changes go to the dry run instead of the log. */
+    public MetaLeader in(DryRun run) {
+        return new MetaLeader(this, caller, action, Optional.of(run));
+    }
+
+    public boolean isDryRun() {
+        return dryRun.isPresent();
+    }
+
+    /** Ends a dry run's call as accepted. Call it before any effect that no change precedes. */
+    public void stopIfDryRun() {
+        dryRun.ifPresent(DryRun::stop);
+    }
+
+    /** Makes several changes, all of which a dry run checks. The steps have no other effects. */
+    public void inSteps(Runnable steps) {
+        dryRun.ifPresentOrElse(run -> run.applySteps(steps), steps);
     }
 
     public Caller caller() {
@@ -119,14 +144,13 @@ public final class MetaLeader {
     }
 
     public MetaState state() {
-        return meta.state();
+        return dryRun.flatMap(DryRun::state).orElseGet(meta::state);
     }
 
     /** The newest; fails with CONFLICT if the cluster has none. */
     public Security security() {
         awaitReady();
-        return meta.state()
-                .security()
+        return state().security()
                 .orElseThrow(
                         () ->
                                 new MirachException(
@@ -160,6 +184,7 @@ public final class MetaLeader {
 
     /** Gives a node an order, and waits until it is done. */
     public void orderNode(StorageNode node, Opcode opcode, Object order) {
+        stopIfDryRun();
         join(
                 connections
                         .request(
@@ -191,12 +216,12 @@ public final class MetaLeader {
 
     /** The map with all changes that this leader has made. */
     public ClusterImage image() {
-        return filter.of(map.image(), meta.state());
+        return filter.of(wholeImage(), state());
     }
 
     /** The same with the volumes of all projects. Nothing of it may reach a tenant. */
     public ClusterImage wholeImage() {
-        return map.image();
+        return dryRun.flatMap(DryRun::state).flatMap(MetaState::image).orElseGet(map::image);
     }
 
     /** The newest map, on the leader only. */
@@ -238,7 +263,7 @@ public final class MetaLeader {
                             "this is for placement groups; the meta group holds no blocks")
                     .withRemedy("name a placement group of 'mirach pg ls', e.g. pg1");
         }
-        return Optional.ofNullable(map.image().placementGroups().get(new PlacementGroupId(pg)))
+        return Optional.ofNullable(wholeImage().placementGroups().get(new PlacementGroupId(pg)))
                 .orElseThrow(
                         () ->
                                 new MirachException(
@@ -256,13 +281,13 @@ public final class MetaLeader {
     /** If there is one, the map has what it names, or had it. */
     public Optional<Receipt> receipt(String key) {
         awaitReady();
-        Optional<Receipt> found = Optional.ofNullable(meta.state().receipts().get(key));
+        Optional<Receipt> found = Optional.ofNullable(state().receipts().get(key));
         found.ifPresent(receipt -> settled(image -> image.version() >= receipt.mapVersion()));
         return found;
     }
 
     public ClusterLevel level() {
-        return meta.state().level();
+        return state().level();
     }
 
     public MetaReply change(MetaCommand command) {
@@ -272,9 +297,14 @@ public final class MetaLeader {
     /** The same without waiting. */
     public CompletableFuture<MetaReply> order(MetaCommand command) {
         Optional<MirachException> refusal =
-                SnapshotLimit.refusal(command, meta.state(), observations.disks());
+                SnapshotLimit.refusal(command, state(), observations.disks());
         if (refusal.isPresent()) {
             return CompletableFuture.failedFuture(refusal.get());
+        }
+        if (dryRun.isPresent()) {
+            requireLevel(command.level(), "this change");
+            MetaCommand entry = meta.audited(caller, action, command, clock.millis());
+            return CompletableFuture.completedFuture(dryRun.get().apply(state(), entry));
         }
         CompletableFuture<MetaReply> ordered = meta.order(caller, action, command, clock.millis());
         underWay.incrementAndGet();
@@ -320,6 +350,9 @@ public final class MetaLeader {
 
     /** The same, also if another node leads by now. */
     public MetaReply changeAnywhere(MetaCommand command) {
+        if (isDryRun()) {
+            return change(command);
+        }
         return join(
                         meta.change(
                                 meta.audited(caller, action, command, clock.millis()),
@@ -338,9 +371,12 @@ public final class MetaLeader {
     }
 
     public ClusterImage settled(Predicate<ClusterImage> holds, long timeoutMs) {
+        if (dryRun.flatMap(DryRun::state).isPresent()) {
+            return image();
+        }
         CompletableFuture<ClusterImage> awaited = map.await(holds, timeoutMs);
         try {
-            return filter.of(join(awaited, CHANGE_TIMEOUT_MS), meta.state());
+            return filter.of(join(awaited, CHANGE_TIMEOUT_MS), state());
         } catch (MirachException e) {
             if (e.code() == ErrorCode.TIMEOUT) {
                 return image();

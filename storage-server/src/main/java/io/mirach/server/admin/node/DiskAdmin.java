@@ -1,6 +1,8 @@
 package io.mirach.server.admin.node;
 
 import io.mirach.admin.AddDiskRequest;
+import io.mirach.admin.AdminClient;
+import io.mirach.admin.ClusterCalls;
 import io.mirach.admin.DiskClient;
 import io.mirach.admin.DiskDutyRequest;
 import io.mirach.admin.DiskView;
@@ -62,7 +64,12 @@ public final class DiskAdmin {
             throw new MirachException(ErrorCode.CONFLICT, "node '" + name + "' is down")
                     .withRemedy("start it, and repeat this");
         }
-        DataDir dir = new DiskClient(leader.clientOf(node.httpAddress())).prepare(request);
+        AdminClient client = leader.clientOf(node.httpAddress());
+        if (leader.isDryRun()) {
+            client.calls().dryRun(List.of(ClusterCalls.prepareDisk(request)));
+        }
+        leader.stopIfDryRun();
+        DataDir dir = new DiskClient(client).prepare(request);
         leader.change(new DiskCommand.AddDisk(name, dir, request.path()));
         long end = Scheduler.nanoTime() + OPENING_NANOS;
         while (!hasOpened(name, dir.id())

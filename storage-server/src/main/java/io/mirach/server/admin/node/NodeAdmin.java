@@ -92,6 +92,7 @@ public final class NodeAdmin {
             leader.change(
                     new NodeCommand.AddNode(node, known == null ? List.of() : known.dataDirs()));
         }
+        leader.stopIfDryRun();
         client.initNode(
                 new NodeInitRequest(
                         image.clusterId(),

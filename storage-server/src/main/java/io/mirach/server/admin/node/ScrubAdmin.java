@@ -27,6 +27,7 @@ public final class ScrubAdmin {
     public VerificationOrder verify(int pg) {
         leader.awaitReady();
         PlacementGroup group = leader.requireGroup(pg);
+        leader.stopIfDryRun();
         return new VerificationOrder(
                 pg, MetaLeader.join(comparisons.verify(group), MetaLeader.CHANGE_TIMEOUT_MS));
     }

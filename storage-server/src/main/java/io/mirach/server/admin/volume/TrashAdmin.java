@@ -108,6 +108,10 @@ public final class TrashAdmin {
 
     /** Deletes all that is in it for good, but for what clones and kept snapshots need. */
     public void empty() {
+        leader.inSteps(this::purgeAll);
+    }
+
+    private void purgeAll() {
         // Clones are newer than their parents, and go first.
         for (Volume volume :
                 in(leader.readyImage()).stream()

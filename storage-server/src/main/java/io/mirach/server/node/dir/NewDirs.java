@@ -36,10 +36,7 @@ public final class NewDirs {
         if (identity.level() < ClusterLevel.CHECKS_AT_APPLY) {
             throw MetaGroup.levelTooLow(ClusterLevel.CHECKS_AT_APPLY, "adding a disk");
         }
-        if (!folder.startsWith("/") || folder.chars().anyMatch(Character::isISOControl)) {
-            throw invalid("a data dir needs an absolute path without control characters");
-        }
-        Path path = Path.of(folder).normalize();
+        Path path = pathOf(folder);
         Optional<Disk> known = disks.at(path);
         if (known.filter(Disk::isLocked).isPresent()) {
             return inUse(known.get());
@@ -51,6 +48,26 @@ public final class NewDirs {
             return identity.asDataDir(prepare(disk));
         } finally {
             disks.forgetIfUnnamed(disk);
+        }
+    }
+
+    private static Path pathOf(String folder) {
+        if (!folder.startsWith("/") || folder.chars().anyMatch(Character::isISOControl)) {
+            throw invalid("a data dir needs an absolute path without control characters");
+        }
+        return Path.of(folder).normalize();
+    }
+
+    /** Takes no lock, so a disk that hangs blocks only this request. */
+    public void check(String folder) {
+        Path path = pathOf(folder);
+        if (disks.at(path).filter(Disk::isLocked).isEmpty()) {
+            try {
+                requireFit(path, NodeDir.idAt(path));
+            } catch (IOException e) {
+                throw new MirachException(
+                        ErrorCode.INVALID_CONFIG, "cannot use data dir " + path + ": " + e, e);
+            }
         }
     }
 
@@ -101,7 +118,14 @@ public final class NewDirs {
 
     /** On the disk's thread. */
     private void requireFit(Disk disk) throws IOException {
-        Path path = disk.path();
+        Optional<UUID> id = disk.id();
+        requireFit(disk.path(), id);
+        if (id.isPresent()) {
+            requireOwn(disk, id.get());
+        }
+    }
+
+    private void requireFit(Path path, Optional<UUID> id) throws IOException {
         if (!Files.isDirectory(path)) {
             throw invalid("node '" + config.name() + "' has no folder " + path);
         }
@@ -115,10 +139,7 @@ public final class NewDirs {
         if (stateDir.isPresent() && stateDir.get().toRealPath().startsWith(real)) {
             throw invalid(path + " holds the state-dir");
         }
-        Optional<UUID> id = disk.id();
-        if (id.isPresent()) {
-            requireOwn(disk, id.get());
-        } else if (!NodeDir.isBlank(path)) {
+        if (id.isEmpty() && !NodeDir.isBlank(path)) {
             throw conflict(path + " is not empty");
         }
     }

@@ -13,8 +13,10 @@ import io.mirach.model.VolumeId;
 import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.Opcode;
 import io.mirach.server.admin.gateway.AccessAdmin;
 import io.mirach.server.admin.http.IfMatch;
+import io.mirach.server.admin.node.ScrubAdmin;
 import io.mirach.server.admin.volume.NamedVolume;
 import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.cluster.MetaGroup;
@@ -34,6 +36,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -95,6 +98,30 @@ class MetaLeaderTest {
 
         meta.reached(ManySnapshots.upTo(99, log.state()), 0);
         assertThat(leader.change(take).code()).isEqualTo(ErrorCode.OK);
+    }
+
+    @Test
+    void aDryRunBuildsOnItsOwnChangesAndLogsNone() throws InterruptedException {
+        MetaState before = log.state();
+        applied(before);
+        DryRun run = new DryRun();
+        MetaLeader dry = leader.in(run);
+
+        run.check(
+                () -> {
+                    dry.change(MetaFixtures.create("a"));
+                    throw new AssertionError("the handler ran on after its change");
+                });
+        run.check(() -> dry.changeAnywhere(MetaFixtures.create("b")));
+        run.check(() -> dry.orderNode(null, Opcode.REMOVE_REPLICA, ""));
+        run.check(() -> new ScrubAdmin(dry, null, null).verify(1));
+        Runnable twice = () -> Stream.of("c", "c").map(MetaFixtures::create).forEach(dry::change);
+
+        assertThatThrownBy(() -> run.check(() -> dry.inSteps(twice)))
+                .hasMessageContaining("already");
+        assertThat(dry.image().volumes().values()).hasSize(4);
+        assertThat(leader.image().volumes().values()).hasSize(1);
+        assertThat(log.state()).isSameAs(before);
     }
 
     @Test
