@@ -15,10 +15,12 @@ import java.util.Arrays;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a power cut leaves: all that was synced, over many seeds. */
+@Tag("slow")
 class PowerLossDiskTest {
     private static final int CUTS = 20;
     private static final int PAGES = 8;

@@ -9,10 +9,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** With the kernel's loop devices, of which one stands for a volume's disk. */
+@Tag("slow")
 class LoopDevicesTest {
     @TempDir Path folder;
 
