@@ -1,0 +1,75 @@
+package io.mirach.server.admin;
+
+import io.mirach.model.trust.Caller;
+import io.mirach.server.admin.gateway.AccessAdmin;
+import io.mirach.server.admin.health.StatusAdmin;
+import io.mirach.server.admin.node.DiskAdmin;
+import io.mirach.server.admin.node.NodeAdmin;
+import io.mirach.server.admin.node.RecoveryAdmin;
+import io.mirach.server.admin.node.ScrubAdmin;
+import io.mirach.server.admin.pool.PoolAdmin;
+import io.mirach.server.admin.volume.CloneAdmin;
+import io.mirach.server.admin.volume.SnapshotAdmin;
+import io.mirach.server.admin.volume.TrashAdmin;
+import io.mirach.server.admin.volume.VolumeAdmin;
+
+/** What the HTTP routes call for one request, without HTTP. */
+public final class SimulatedApi {
+    private final ClusterAdmin admin;
+
+    public SimulatedApi(ClusterAdmin node, String action) {
+        this.admin = node.as(Caller.anyone("operator"), action);
+    }
+
+    public boolean leads() {
+        return admin.leads();
+    }
+
+    public VolumeAdmin volumes() {
+        return admin.volumeAdmin();
+    }
+
+    public SnapshotAdmin snapshots() {
+        return admin.snapshotAdmin();
+    }
+
+    public CloneAdmin clones() {
+        return admin.cloneAdmin();
+    }
+
+    public TrashAdmin trash() {
+        return admin.trashAdmin();
+    }
+
+    public AccessAdmin access() {
+        return admin.accessAdmin();
+    }
+
+    public NodeAdmin nodes() {
+        return admin.nodeAdmin();
+    }
+
+    public DiskAdmin disks() {
+        return admin.diskAdmin();
+    }
+
+    public PoolAdmin pools() {
+        return admin.poolAdmin();
+    }
+
+    public ScrubAdmin scrubs() {
+        return admin.scrubAdmin();
+    }
+
+    public StatusAdmin status() {
+        return admin.statusAdmin();
+    }
+
+    public RecoveryAdmin recovery() {
+        return admin.recoveryAdmin();
+    }
+
+    public void endRecovery() throws InterruptedException {
+        admin.endRecovery();
+    }
+}

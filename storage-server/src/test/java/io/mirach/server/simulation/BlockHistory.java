@@ -1,0 +1,90 @@
+package io.mirach.server.simulation;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongPredicate;
+
+/**
+ * The writes to one block, and what a read may therefore find. Times are the model's, and never
+ * equal.
+ */
+final class BlockHistory {
+    static final long OPEN = Long.MAX_VALUE;
+    static final long ZEROES = 0;
+
+    static final class Write {
+        private final String what;
+        private final LongPredicate leaves;
+        private final long begin;
+        private long end = OPEN;
+        private boolean certain;
+
+        private Write(String what, LongPredicate leaves, long begin) {
+            this.what = what;
+            this.leaves = leaves;
+            this.begin = begin;
+        }
+
+        void acknowledged(long time) {
+            certain = true;
+            fenced(time);
+        }
+
+        /** If it has not taken effect by now, it never will. */
+        void fenced(long time) {
+            end = Math.min(end, time);
+        }
+
+        @Override
+        public String toString() {
+            return what + " " + begin + ".." + (end == OPEN ? "" : end) + (certain ? "" : "?");
+        }
+    }
+
+    private final List<Write> writes = new ArrayList<>();
+
+    /**
+     * @param leaves the values that the block may have after it
+     */
+    Write begin(String what, LongPredicate leaves, long time) {
+        Write write = new Write(what, leaves, time);
+        writes.add(write);
+        return write;
+    }
+
+    /** Whether the block may have had the value at some moment between two times. */
+    boolean allows(long value, long from, long until) {
+        return !sources(value, from, until).isEmpty();
+    }
+
+    /** Checks a read. Later reads must not go back behind it. */
+    boolean read(long value, long from, long until) {
+        List<Write> sources = sources(value, from, until);
+        if (sources.size() == 1) {
+            sources.get(0).acknowledged(until);
+        }
+        begin("read " + value, found -> found == value, from).acknowledged(until);
+        return !sources.isEmpty();
+    }
+
+    private List<Write> sources(long value, long from, long until) {
+        long overwritten =
+                writes.stream()
+                        .filter(write -> write.certain && write.end < from)
+                        .mapToLong(write -> write.begin)
+                        .max()
+                        .orElse(0);
+        return writes.stream()
+                .filter(
+                        write ->
+                                write.begin < until
+                                        && write.end >= overwritten
+                                        && write.leaves.test(value))
+                .toList();
+    }
+
+    @Override
+    public String toString() {
+        return writes.toString();
+    }
+}

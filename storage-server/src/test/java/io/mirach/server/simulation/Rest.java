@@ -1,0 +1,213 @@
+package io.mirach.server.simulation;
+
+import io.mirach.model.ClusterImage;
+import io.mirach.model.Layout;
+import io.mirach.model.NodeDuty;
+import io.mirach.model.Origin;
+import io.mirach.model.PlacementGroup;
+import io.mirach.model.Pool;
+import io.mirach.model.Proofs;
+import io.mirach.model.Replica;
+import io.mirach.model.ReplicaSet;
+import io.mirach.model.Snapshot;
+import io.mirach.model.Volume;
+import io.mirach.model.VolumeId;
+import io.mirach.raft.Members;
+import io.mirach.raft.ReplicatedStateMachine;
+import io.mirach.server.chunk.ChunkStateMachine;
+import io.mirach.server.chunk.SimulatedChunks;
+import io.mirach.server.metadata.HeldVolume;
+import io.mirach.server.metadata.MetaRecovery;
+import io.mirach.server.metadata.MetadataStateMachine;
+import io.mirach.server.node.SimulatedNode;
+import io.mirach.server.store.copy.StateExport;
+import io.mirach.server.store.copy.StatePage;
+import io.netty.buffer.ByteBufAllocator;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+
+/**
+ * Says what keeps a cluster from being at rest: all repaired, all orders done, all groups equal to
+ * the map.
+ */
+final class Rest {
+    private final SimulatedCluster cluster;
+    private final ClusterImage map;
+    private final List<String> unfinished = new ArrayList<>();
+
+    private Rest(SimulatedCluster cluster) {
+        this.cluster = cluster;
+        this.map = cluster.map();
+    }
+
+    static List<String> unfinished(SimulatedCluster cluster) {
+        Rest rest = new Rest(cluster);
+        rest.look();
+        return rest.unfinished;
+    }
+
+    static boolean isBusy(Volume volume) {
+        return volume.state() != Volume.State.AVAILABLE
+                || volume.sealing().isPresent()
+                || volume.lifecycle().size().pendingBytes().isPresent();
+    }
+
+    private void require(boolean holds, String otherwise, Object subject) {
+        if (!holds) {
+            unfinished.add(otherwise + ": " + subject);
+        }
+    }
+
+    private void look() {
+        require(
+                cluster.model.state().recovery().filter(MetaRecovery::awaitsCheck).isEmpty(),
+                "a recovery has not ended",
+                cluster.model.state().recovery());
+        for (SimulatedNode node : cluster.serving()) {
+            NodeDuty duty = map.nodes().get(node.name()).duty();
+            require(
+                    duty.state() == NodeDuty.State.IN_SERVICE
+                            && node.disks().stream().noneMatch(duty::drains),
+                    node.name() + " is not in service",
+                    duty);
+        }
+        lookAt("the meta group", map.metaGroupId(), map.metaReplicas(), Pool.DEFAULT_REPLICAS);
+        for (PlacementGroup group : map.placementGroups().values()) {
+            require(
+                    group.state() == PlacementGroup.State.ACTIVE,
+                    group.id() + " is not active",
+                    group.state());
+            require(
+                    group.replicaSet().replicas().stream()
+                            .map(Replica::dataDir)
+                            .noneMatch(Proofs.of(group)::unproven),
+                    "a replica is unproven",
+                    group.id());
+            lookAt(
+                    group.id().toString(),
+                    group.raftGroupId(),
+                    group.replicaSet(),
+                    Layout.of(map).poolOf(group).replicas());
+        }
+        for (Volume volume : map.volumes().values()) {
+            require(
+                    !isBusy(volume) && volume.origin().filter(Origin::flattens).isEmpty(),
+                    "an order is under way",
+                    volume.name() + " " + volume.state());
+            require(
+                    map.accessTo(volume.id()).admitted(),
+                    "an admission is under way",
+                    volume.name());
+        }
+        if (unfinished.isEmpty()) {
+            map.placementGroups().values().forEach(this::compareWithMap);
+        }
+    }
+
+    private void lookAt(String name, UUID raftGroup, ReplicaSet set, int wanted) {
+        Set<UUID> dirs = set.replicas().stream().map(Replica::dataDir).collect(Collectors.toSet());
+        require(
+                set.move().isEmpty()
+                        && cluster.soundDisks().containsAll(dirs)
+                        && set.replicas().stream().map(Replica::node).distinct().count() >= wanted,
+                name + " is not repaired",
+                set);
+        cluster.raft
+                .group(raftGroup)
+                .ifPresent(
+                        group -> {
+                            require(
+                                    group.members().equals(new Members(dirs, Set.of(), false)),
+                                    name + " has other members than in the map",
+                                    group.members());
+                            require(
+                                    group.machines().keySet().equals(dirs),
+                                    name + " has other replicas than in the map",
+                                    group.machines().keySet());
+                            group.machines()
+                                    .forEach(
+                                            (dir, machine) ->
+                                                    require(
+                                                            machine.appliedPosition().index()
+                                                                    == group.lastIndex(),
+                                                            "a replica of " + name + " lags",
+                                                            dir));
+                        });
+    }
+
+    private static Collection<ReplicatedStateMachine<?>> machines(
+            SimulatedCluster cluster, UUID raftGroup) {
+        return cluster.raft.group(raftGroup).orElseThrow().machines().values();
+    }
+
+    private void compareWithMap(PlacementGroup group) {
+        for (ReplicatedStateMachine<?> machine : machines(cluster, group.raftGroupId())) {
+            Map<VolumeId, HeldVolume> held = SimulatedChunks.volumesOf((ChunkStateMachine) machine);
+            // Leftovers may stay for minutes, so the run waits for them only once.
+            require(
+                    held.isEmpty() || !map.volumes().isEmpty(),
+                    group.id() + " holds deleted volumes",
+                    held.keySet());
+            for (Volume volume : map.volumes().values()) {
+                HeldVolume found = held.get(volume.id());
+                Set<Long> layers =
+                        Stream.concat(
+                                        Stream.of(volume.head().value()),
+                                        volume.snapshots().stream().map(Snapshot::id))
+                                .collect(Collectors.toSet());
+                require(
+                        !volume.slots().contains(group.id())
+                                || (found != null
+                                        && found.sizeBytes() == volume.sizeBytes()
+                                        && found.restsOn().keySet().equals(layers)),
+                        group.id()
+                                + " differs from the map, where "
+                                + volume.name()
+                                + " has the layers "
+                                + layers,
+                        found);
+            }
+        }
+    }
+
+    /** At rest, the replicas of each group hold the same. */
+    static void compareReplicas(SimulatedCluster cluster) {
+        ClusterImage map = cluster.map();
+        Stream.concat(
+                        Stream.of(map.metaGroupId()),
+                        map.placementGroups().values().stream().map(PlacementGroup::raftGroupId))
+                .forEach(
+                        group ->
+                                cluster.world.check(
+                                        machines(cluster, group).stream()
+                                                        .map(Rest::content)
+                                                        .distinct()
+                                                        .count()
+                                                == 1,
+                                        () -> "the replicas of " + group + " differ"));
+    }
+
+    private static Object content(ReplicatedStateMachine<?> machine) {
+        if (machine instanceof MetadataStateMachine meta) {
+            return meta.export().state();
+        }
+        CRC32C digest = new CRC32C();
+        try (StateExport state = ((ChunkStateMachine) machine).export()) {
+            byte[] from = new byte[0];
+            do {
+                StatePage page = state.read(from, -1, 1 << 20, ByteBufAllocator.DEFAULT);
+                digest.update(page.entries().nioBuffer());
+                page.entries().release();
+                from = page.next();
+            } while (from.length > 0);
+        }
+        return digest.getValue();
+    }
+}

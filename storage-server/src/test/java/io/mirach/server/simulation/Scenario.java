@@ -1,0 +1,128 @@
+package io.mirach.server.simulation;
+
+import io.mirach.server.node.SimulatedNode;
+import io.mirach.server.simulation.world.SimulatedProcess;
+import io.mirach.server.simulation.world.World;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+
+/**
+ * The course of one seed: storms of faults under load, each followed by a calm in which the cluster
+ * must come to rest.
+ */
+final class Scenario {
+    private static final int STORMS = 2;
+    private static final long CALM_NANOS = 240 * World.SECOND;
+
+    private final SimulatedCluster cluster;
+    private final World world;
+    private final Operator operator;
+    private final VolumeOwner owner;
+    private final Map<String, CompletableFuture<Void>> workers = new TreeMap<>();
+    private boolean storming;
+
+    Scenario(SimulatedCluster cluster) {
+        this.cluster = cluster;
+        this.world = cluster.world;
+        this.operator = new Operator(cluster);
+        this.owner = new VolumeOwner(cluster);
+    }
+
+    void run(Path folder) {
+        world.after(
+                (STORMS + 5) * CALM_NANOS,
+                () -> world.fail(new AssertionError("an order of the operator never ends")));
+        cluster.form(folder);
+        awaitRest(() -> true);
+        List<Guest> guests = List.of(new Guest(cluster, "g1"), new Guest(cluster, "g2"));
+        SimulatedProcess owners = new SimulatedProcess(world, "owner");
+        for (int i = 0; i < STORMS; i++) {
+            storming = true;
+            guests.forEach(guest -> work(guest.process.name(), guest.process, guest::act));
+            work("the first owner", owners, owner::act);
+            work("the second owner", owners, owner::act);
+            storm(guests.stream().map(guest -> guest.process).toList());
+            storming = false;
+            awaitRest(() -> true);
+        }
+        awaitRest(cluster.network::isCalm);
+        owner.cloneKeptSnapshots();
+        workers.put("the last reader", guests.get(0).process.start(guests.get(0)::readAll));
+        awaitRest(() -> true);
+        awaitRest(
+                () -> {
+                    owner.deleteAll();
+                    return cluster.map().volumes().isEmpty();
+                });
+        cluster.nodes.forEach(SimulatedNode::crash);
+    }
+
+    private void work(String name, SimulatedProcess process, Runnable step) {
+        workers.put(
+                name,
+                process.start(
+                        () -> {
+                            while (storming) {
+                                step.run();
+                                world.pause(world.random().nextLong(400 * World.MS));
+                            }
+                        }));
+    }
+
+    private void storm(List<SimulatedProcess> guests) {
+        cluster.network.storm(world.oneOf(List.of(0.002, 0.01, 0.04)));
+        int changeAt = world.random().nextInt(6);
+        int lossAt = world.random().nextInt(4, 7);
+        for (int step = 0; step < 7; step++) {
+            world.pause(world.random().nextLong(3 * World.SECOND));
+            if (step == changeAt) {
+                operator.change();
+            }
+            if (step == lossAt) {
+                operator.destroy();
+            } else {
+                operator.disturb(guests);
+            }
+        }
+        cluster.network.storm(0);
+    }
+
+    private void awaitRest(BooleanSupplier also) {
+        long deadline = world.now() + CALM_NANOS;
+        while (true) {
+            world.pause(world.random().nextLong(World.SECOND, 2 * World.SECOND));
+            operator.mend();
+            boolean done = also.getAsBoolean();
+            List<String> unfinished = Rest.unfinished(cluster);
+            workers.forEach(
+                    (name, ended) -> {
+                        if (!ended.isDone()) {
+                            unfinished.add("a request of " + name + " has not ended");
+                        }
+                    });
+            if (done && unfinished.isEmpty()) {
+                world.trace("is at rest");
+                Rest.compareReplicas(cluster);
+                return;
+            }
+            if (world.now() > deadline) {
+                cluster.order(
+                        "status",
+                        api ->
+                                api.status()
+                                        .status()
+                                        .reasons()
+                                        .forEach(reason -> unfinished.add(reason.toString())));
+                throw new AssertionError(
+                        "the cluster does not come to rest, with the volumes "
+                                + cluster.map().volumes().keySet()
+                                + "\n  "
+                                + String.join("\n  ", unfinished));
+            }
+        }
+    }
+}

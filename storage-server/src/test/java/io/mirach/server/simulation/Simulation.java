@@ -1,0 +1,141 @@
+package io.mirach.server.simulation;
+
+import io.mirach.protocol.scheduler.Scheduler;
+import io.mirach.server.simulation.world.SimulatedFileStore;
+import io.mirach.server.simulation.world.SimulatedScheduler;
+import io.mirach.server.simulation.world.World;
+import io.mirach.server.store.space.FileStores;
+import java.io.File;
+import java.io.IOException;
+import java.lang.reflect.Field;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ExecutionException;
+import java.util.stream.LongStream;
+
+/**
+ * The program behind {@code ops/simulate}. It needs a JVM of its own, with the options in {@code
+ * simulation.options}.
+ */
+public final class Simulation {
+    // So many seeds give each command at least once.
+    private static final int SEEDS_FOR_ALL_COMMANDS = 500;
+    // A failed seed leaves its stores open.
+    private static final int MOST_FAILURES = Integer.getInteger("mirach.failures", 1);
+
+    private Simulation() {}
+
+    public static void main(String[] arguments) throws Exception {
+        fixOrderOfCollections();
+        List<String> words = new ArrayList<>(List.of(arguments));
+        boolean traces = words.remove("--trace");
+        long[] seeds =
+                words.stream().allMatch(word -> word.matches("\\d{1,7}(-\\d{1,7})?"))
+                        ? words.stream().flatMapToLong(Simulation::seeds).toArray()
+                        : new long[0];
+        if (seeds.length == 0) {
+            System.err.println("usage: ops/simulate [--trace] SEED|FIRST-LAST...");
+            System.exit(2);
+        }
+        Set<String> commands = new TreeSet<>();
+        int failures = 0;
+        for (int i = 0; i < seeds.length && failures < MOST_FAILURES; i++) {
+            failures += passes(seeds[i], traces, commands) ? 0 : 1;
+        }
+        List<String> missed =
+                Commands.SIMULATED.stream()
+                        .filter(name -> !commands.contains(name))
+                        .sorted()
+                        .toList();
+        System.out.println("commands that these seeds did not give: " + missed);
+        System.exit(
+                failures > 0 || (seeds.length >= SEEDS_FOR_ALL_COMMANDS && !missed.isEmpty())
+                        ? 1
+                        : 0);
+    }
+
+    private static LongStream seeds(String range) {
+        String[] ends = range.split("-", -1);
+        return LongStream.rangeClosed(
+                Long.parseLong(ends[0]), Long.parseLong(ends[ends.length - 1]));
+    }
+
+    private static boolean passes(long seed, boolean traces, Set<String> commands)
+            throws IOException, InterruptedException {
+        long begunMs = cpuMs();
+        World world = new World(seed, traces);
+        SimulatedScheduler scheduler = new SimulatedScheduler(world);
+        Scheduler.replace(scheduler);
+        FileStores.replace(SimulatedFileStore::new);
+        ProductLog.showIn(world, scheduler);
+        Path folder = Files.createTempDirectory(scratch(), "mirach-simulation");
+        try {
+            world.run(() -> new Scenario(new SimulatedCluster(world, commands)).run(folder));
+            System.out.printf(
+                    Locale.ROOT,
+                    "seed %d passed: %d virtual seconds, trace %016x (%d ms of CPU)%n",
+                    seed,
+                    world.now() / World.SECOND,
+                    world.traceHash(),
+                    cpuMs() - begunMs);
+            return true;
+        } catch (ExecutionException e) {
+            System.out.println(
+                    "VIOLATION in seed " + seed + " at " + world.now() / World.SECOND + " s");
+            e.getCause().printStackTrace(System.out);
+            System.out.println("replay: ops/simulate --trace " + seed);
+            return false;
+        } finally {
+            delete(folder);
+        }
+    }
+
+    private static long cpuMs() {
+        return ProcessHandle.current().info().totalCpuDuration().orElse(Duration.ZERO).toMillis();
+    }
+
+    /** In memory if that has space, since the stores sync often. */
+    private static Path scratch() {
+        Path memory = Path.of("/dev/shm");
+        return Files.isWritable(memory) && memory.toFile().getUsableSpace() > 2L << 30
+                ? memory
+                : Path.of(System.getProperty("java.io.tmpdir"));
+    }
+
+    public static void delete(Path path) throws IOException {
+        for (File child : Objects.requireNonNullElse(path.toFile().listFiles(), new File[0])) {
+            delete(child.toPath());
+        }
+        Files.deleteIfExists(path);
+    }
+
+    /**
+     * The JDK shuffles {@code Set.of} and {@code Map.of} by a salt from the clock, and has no
+     * option against that.
+     */
+    private static void fixOrderOfCollections() throws ReflectiveOperationException {
+
+        overwrite("SALT32L", "putLong", 0L);
+        overwrite("REVERSE", "putBoolean", false);
+    }
+
+    private static void overwrite(String constant, String put, Object value)
+            throws ReflectiveOperationException {
+        Class<?> type = Class.forName("sun.misc.Unsafe");
+        Field instance = type.getDeclaredField("theUnsafe");
+        instance.setAccessible(true);
+        Object unsafe = instance.get(null);
+        Field field = Class.forName("java.util.ImmutableCollections").getDeclaredField(constant);
+        Object base = type.getMethod("staticFieldBase", Field.class).invoke(unsafe, field);
+        Object offset = type.getMethod("staticFieldOffset", Field.class).invoke(unsafe, field);
+        type.getMethod(put, Object.class, long.class, field.getType())
+                .invoke(unsafe, base, offset, value);
+    }
+}

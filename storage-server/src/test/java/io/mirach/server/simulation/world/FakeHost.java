@@ -1,0 +1,325 @@
+package io.mirach.server.simulation.world;
+
+import io.mirach.raft.BackfillListener;
+import io.mirach.raft.CopyControl;
+import io.mirach.raft.LogPosition;
+import io.mirach.raft.Members;
+import io.mirach.raft.MembersRefusedException;
+import io.mirach.raft.Peer;
+import io.mirach.raft.RaftGroupMembers;
+import io.mirach.raft.RaftHost;
+import io.mirach.raft.ReadLease;
+import io.mirach.raft.RefusedException;
+import io.mirach.raft.ReplicaLostException;
+import io.mirach.raft.ReplicatedLog;
+import io.mirach.raft.ReplicatedStateMachine;
+import io.mirach.raft.Salvage;
+import io.mirach.raft.StateDamagedException;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+
+/** The replicas of one data dir, during one life of its node. */
+final class FakeHost implements RaftHost {
+    final FakeRaft raft;
+    final SimulatedProcess process;
+    final BackfillListener backfills;
+    private final UUID id;
+    private final RaftHost.StateMachines machines;
+    private final RaftHost.FailureListener failures;
+    private final SimulatedThread thread;
+    private final Map<UUID, FakeLog<?>> logs = new TreeMap<>();
+    private boolean abandoned;
+
+    FakeHost(
+            FakeRaft raft,
+            UUID id,
+            RaftHost.StateMachines machines,
+            RaftHost.FailureListener failures,
+            BackfillListener backfills) {
+        this.raft = raft;
+        this.id = id;
+        this.machines = machines;
+        this.failures = failures;
+        this.backfills = backfills;
+        this.process = raft.world.current().process();
+        this.thread = process.newThread();
+        for (FakeGroup group : raft.groups.values()) {
+            FakeGroup.StoredLog stored = group.logs.get(id);
+            if (stored != null && stored.lostBecause.isEmpty()) {
+                try {
+                    open(group);
+                } catch (StateDamagedException e) {
+                    stored.lostBecause = Optional.of(e.getMessage());
+                }
+            }
+        }
+    }
+
+    boolean isOpen() {
+        return !abandoned && !process.hasCrashed();
+    }
+
+    void fail() {
+        abandoned = true;
+        thread.execute(
+                () ->
+                        failures.failed(
+                                "The log could not be written",
+                                new IOException("Input/output error")));
+    }
+
+    private void open(FakeGroup group) {
+        FakeLog<?> log = new FakeLog<>(this, group, machines.open(group.id));
+        logs.put(group.id, log);
+        group.running.put(id, log);
+    }
+
+    private void create(FakeGroup group, Members members, LogPosition bornAt) {
+        FakeGroup.StoredLog stored = new FakeGroup.StoredLog();
+        stored.members = members;
+        stored.membersIndex = bornAt.index();
+        stored.bornAt = bornAt.index();
+        stored.term = bornAt.term();
+        group.logs.put(id, stored);
+        open(group);
+    }
+
+    private void stop(UUID groupId) {
+        Optional.ofNullable(logs.remove(groupId)).ifPresent(FakeLog::close);
+    }
+
+    /** Applies an entry, and checks that all replicas and replays answer alike. */
+    <R> List<R> apply(ReplicatedStateMachine<R> machine, FakeGroup.Entry entry) {
+        if (entry.commands.isEmpty()) {
+            machine.skip(entry.position);
+            return List.of();
+        }
+        List<ByteBuf> commands =
+                entry.commands.stream()
+                        .map(bytes -> Unpooled.wrappedBuffer(bytes).asReadOnly())
+                        .toList();
+        List<R> replies = machine.apply(entry.position, commands);
+        if (entry.replies == null) {
+            entry.replies = replies;
+            raft.observer.applied(machine, commands, replies);
+        }
+        raft.world.check(
+                replies.equals(entry.replies),
+                () ->
+                        process.name()
+                                + " answers "
+                                + entry.position
+                                + " with "
+                                + replies
+                                + ", and another replica with "
+                                + entry.replies);
+        return replies;
+    }
+
+    static Set<UUID> ids(List<Peer> peers) {
+        return peers.stream().map(Peer::id).collect(Collectors.toSet());
+    }
+
+    private CompletableFuture<Void> manage(Runnable change) {
+        return CompletableFuture.runAsync(
+                () -> {
+                    if (!isOpen()) {
+                        throw new RefusedException(
+                                RefusedException.Reason.NO_SUCH_GROUP, Optional.empty());
+                    }
+                    change.run();
+                },
+                thread);
+    }
+
+    @Override
+    public CompletableFuture<Void> createGroup(RaftGroupMembers first) {
+        return manage(
+                () -> {
+                    UUID groupId = first.groupId();
+                    if (lostGroups().containsKey(groupId)) {
+                        throw new ReplicaLostException(groupId, lostGroups().get(groupId));
+                    }
+                    if (!logs.containsKey(groupId)) {
+                        Members members = new Members(ids(first.peers()), Set.of(), false);
+                        create(
+                                raft.groups.computeIfAbsent(
+                                        groupId,
+                                        any ->
+                                                new FakeGroup(
+                                                        raft, groupId, members, LogPosition.NONE)),
+                                members,
+                                LogPosition.NONE);
+                    }
+                });
+    }
+
+    @Override
+    public CompletableFuture<Void> createLearner(
+            RaftGroupMembers voters, Peer self, LogPosition without) {
+        return manage(
+                () -> {
+                    FakeLog<?> existing = logs.get(voters.groupId());
+                    if (existing != null && !existing.mayVote()) {
+                        return;
+                    }
+                    if (existing != null && existing.votesBeyond(without.index())) {
+                        throw new IllegalStateException("the replica here has its vote");
+                    }
+                    stop(voters.groupId());
+                    create(
+                            raft.groups.get(voters.groupId()),
+                            new Members(ids(voters.peers()), Set.of(id), false),
+                            without);
+                });
+    }
+
+    @Override
+    public CompletableFuture<Void> succeed(UUID from, UUID to, Peer self) {
+        return manage(
+                () -> {
+                    if (logs.containsKey(to)) {
+                        return;
+                    }
+                    if (!logs.containsKey(from) || raft.groups.containsKey(to)) {
+                        throw new ReplicaLostException(from, "it is not here");
+                    }
+                    FakeGroup.StoredLog retired = logs.get(from).stored;
+                    retired.lostBecause = Optional.of("it goes on as " + to);
+                    stop(from);
+                    LogPosition base;
+                    try (ReplicatedStateMachine<?> machine = machines.open(from)) {
+                        machine.opened(List.of());
+                        machine.abandonCopy();
+                        for (long index = machine.appliedPosition().index() + 1;
+                                index <= retired.lastIndex;
+                                index++) {
+                            apply(machine, raft.groups.get(from).entry(index));
+                        }
+                        base = machine.checkpoint();
+                    }
+                    machines.handOver(from, to);
+                    Members alone = new Members(Set.of(id), Set.of(), false);
+                    raft.groups.put(to, new FakeGroup(raft, to, alone, base));
+                    create(raft.groups.get(to), alone, LogPosition.NONE);
+                });
+    }
+
+    @Override
+    public CompletableFuture<Void> removeGroup(UUID groupId, long configuration) {
+        return manage(
+                () -> {
+                    FakeLog<?> log = logs.get(groupId);
+                    if (log != null && log.stored.membersIndex > configuration) {
+                        throw new MembersRefusedException(
+                                MembersRefusedException.Reason.NOT_ALLOWED,
+                                log.stored.members,
+                                "the replica is of a later configuration");
+                    }
+                    stop(groupId);
+                    raft.group(groupId).ifPresent(group -> group.logs.remove(id));
+                });
+    }
+
+    @Override
+    public UUID peerId() {
+        return id;
+    }
+
+    @Override
+    public Set<UUID> groups() {
+        return new TreeSet<>(logs.keySet());
+    }
+
+    @Override
+    public Map<UUID, String> lostGroups() {
+        Map<UUID, String> lost = new TreeMap<>();
+        for (FakeGroup group : raft.groups.values()) {
+            Optional.ofNullable(group.logs.get(id))
+                    .flatMap(log -> log.lostBecause)
+                    .ifPresent(why -> lost.put(group.id, why));
+        }
+        return lost;
+    }
+
+    @Override
+    @SuppressWarnings("unchecked") // The caller knows its state machine.
+    public <R> Optional<ReplicatedLog<R>> log(UUID groupId) {
+        return Optional.ofNullable((ReplicatedLog<R>) logs.get(groupId));
+    }
+
+    @Override
+    public Optional<CopyControl> copyControl(UUID groupId) {
+        return Optional.ofNullable(logs.get(groupId));
+    }
+
+    @Override
+    public void standLast(UUID groupId, boolean last) {
+        Optional.ofNullable(logs.get(groupId)).ifPresent(log -> log.standsLast = last);
+    }
+
+    @Override
+    public void abandon(Throwable cause) {
+        abandoned = true;
+    }
+
+    @Override
+    public void close() {
+        abandoned = true;
+        groups().forEach(this::stop);
+    }
+
+    // The rest concerns files, sockets and lease messages, which these logs do not have.
+
+    @Override
+    public Optional<Salvage> salvage(UUID groupId) {
+        return Optional.empty();
+    }
+
+    @Override
+    public Map<UUID, String> outvotedGroups() {
+        return Map.of();
+    }
+
+    @Override
+    public CompletableFuture<Void> discardOutvoted(UUID groupId) {
+        return CompletableFuture.completedFuture(null);
+    }
+
+    @Override
+    public void reach(Peer peer) {}
+
+    @Override
+    public void shortenLogs() {}
+
+    @Override
+    public Duration syncTime() {
+        return Duration.ZERO;
+    }
+
+    @Override
+    public Duration applyTime() {
+        return Duration.ZERO;
+    }
+
+    @Override
+    public Duration pendingSyncTime() {
+        return Duration.ZERO;
+    }
+
+    @Override
+    public ReadLease readLease() {
+        return (from, question, claims) -> Set.of();
+    }
+}

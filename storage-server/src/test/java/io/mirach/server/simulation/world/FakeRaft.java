@@ -1,0 +1,53 @@
+package io.mirach.server.simulation.world;
+
+import io.mirach.raft.BackfillListener;
+import io.mirach.raft.RaftHost;
+import io.mirach.raft.ReplicatedStateMachine;
+import io.netty.buffer.ByteBuf;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+
+/** All replicated logs of a world. They outlast the processes that serve them. */
+public final class FakeRaft {
+    /** Hears of each entry once, when the first replica has applied it. */
+    public interface Observer {
+        void applied(ReplicatedStateMachine<?> machine, List<ByteBuf> commands, List<?> replies);
+    }
+
+    final World world;
+    final Network network;
+    final Observer observer;
+    final Map<UUID, FakeGroup> groups = new LinkedHashMap<>();
+    private final Map<UUID, FakeHost> hosts = new HashMap<>();
+
+    public FakeRaft(World world, Network network, Observer observer) {
+        this.world = world;
+        this.network = network;
+        this.observer = observer;
+    }
+
+    /** Starts the host of a data dir in the caller's process. */
+    public RaftHost start(
+            UUID dataDir,
+            RaftHost.StateMachines machines,
+            RaftHost.FailureListener failures,
+            BackfillListener backfills) {
+        FakeHost host = new FakeHost(this, dataDir, machines, failures, backfills);
+        hosts.put(dataDir, host);
+        return host;
+    }
+
+    public Optional<FakeGroup> group(UUID id) {
+        return Optional.ofNullable(groups.get(id));
+    }
+
+    /** Loses all logs of a data dir. If it is being served, its host reports the failure. */
+    public void loseDisk(UUID dataDir) {
+        Optional.ofNullable(hosts.remove(dataDir)).ifPresent(FakeHost::fail);
+        groups.values().forEach(group -> group.logs.remove(dataDir));
+    }
+}
