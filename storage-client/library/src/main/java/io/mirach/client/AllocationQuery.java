@@ -15,6 +15,7 @@ import io.mirach.protocol.data.BlockStatusReply;
 import io.mirach.protocol.data.BlockStatusReplyCodec;
 import io.mirach.protocol.data.BlockStatusRequest;
 import io.mirach.protocol.data.BlockStatusRequestCodec;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.util.ArrayList;
@@ -131,9 +132,7 @@ final class AllocationQuery {
                                     BlockStatusReply.merge(
                                             range,
                                             runs,
-                                            answers.stream()
-                                                    .map(CompletableFuture::join)
-                                                    .toList()));
+                                            answers.stream().map(Scheduler::join).toList()));
                         });
     }
 

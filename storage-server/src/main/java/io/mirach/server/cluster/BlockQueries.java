@@ -17,6 +17,7 @@ import io.mirach.protocol.data.ReadReply;
 import io.mirach.protocol.data.ReadReplyCodec;
 import io.mirach.protocol.data.ReadRequest;
 import io.mirach.protocol.data.ReadRequestCodec;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.nio.ByteBuffer;
@@ -80,7 +81,7 @@ public final class BlockQueries {
                                 BlockStatusReply.merge(
                                         asked,
                                         maxRuns,
-                                        answers.stream().map(CompletableFuture::join).toList()));
+                                        answers.stream().map(Scheduler::join).toList()));
     }
 
     /**

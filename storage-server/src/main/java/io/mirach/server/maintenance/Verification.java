@@ -257,7 +257,7 @@ public final class Verification {
             answers.add(ask(group, replica, id));
         }
         return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
-                .thenApply(done -> answers.stream().map(CompletableFuture::join).toList())
+                .thenApply(done -> answers.stream().map(Scheduler::join).toList())
                 .thenApply(all -> passesLost ? withoutLostBlocks(all) : all)
                 .thenApply(all -> new Outcome(judge(group.id(), id, all), nextExtent(all)));
     }

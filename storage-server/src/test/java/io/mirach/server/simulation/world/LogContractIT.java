@@ -118,7 +118,7 @@ class LogContractIT {
 
         LogPosition without = result(log.changeMembers(voters, List.of(voter), List.of()));
         result(other.createLearner(first, learner, without));
-        LogPosition with = result(log.changeMembers(voters, List.of(voter), List.of(learner)));
+        LogPosition with = result(addLearner(log));
         ReplicatedLog<Integer> following = other.<Integer>log(GROUP).orElseThrow();
         until.accept(() -> following.applied().index() >= with.index());
         assertThat(following.status().members())
@@ -132,6 +132,18 @@ class LogContractIT {
                         GROUP,
                         result(log.changeMembers(voters, List.of(voter), List.of())).index()));
         assertThat(other.groups()).isEmpty();
+    }
+
+    /**
+     * The contract lets a leader give up on a slow learner. The reconciler then asks again, too.
+     */
+    private CompletableFuture<LogPosition> addLearner(ReplicatedLog<Integer> log) {
+        return log.changeMembers(Set.of(voter.id()), List.of(voter), List.of(learner))
+                .exceptionallyCompose(
+                        failure ->
+                                failure.toString().contains("NO_PROGRESS")
+                                        ? addLearner(log)
+                                        : CompletableFuture.failedFuture(failure));
     }
 
     private ReplicatedLog<Integer> ready(RaftHost host) {
