@@ -9,6 +9,7 @@ import io.netty.buffer.UnpooledByteBufAllocator;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -84,6 +85,7 @@ class BackPressureTest {
     }
 
     @Test
+    @Tag("slow")
     void aClientThatDoesNotReadLargeRepliesHoldsBoundedMemory() {
         socket.stick();
         client.send(reads(20, 8 * MIB));

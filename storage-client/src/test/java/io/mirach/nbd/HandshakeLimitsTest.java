@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a client asks in the handshake costs what it is told, and keeps nobody else out. */
@@ -95,6 +96,7 @@ class HandshakeLimitsTest {
     }
 
     @Test
+    @Tag("slow")
     void aListIsMadeAsFastAsItsReaderReads() throws IOException {
         EventLoops loops = EventLoops.start("nbd", 1);
         Many many = new Many();

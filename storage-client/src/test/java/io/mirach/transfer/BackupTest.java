@@ -9,6 +9,7 @@ import io.mirach.model.Block;
 import io.mirach.nbd.SparseVolume;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.testing.Rounds;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -19,9 +20,10 @@ import java.nio.channels.Channels;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.Random;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 class BackupTest {
     private static final int SIZE_BYTES = 4 << 20;
@@ -87,7 +89,7 @@ class BackupTest {
     }
 
     @ParameterizedTest(name = "seed {0}")
-    @ValueSource(longs = {1, 2, 3})
+    @MethodSource("seeds")
     void aChainOfIncrementsGivesWhatWholeBackupsGive(long seed) throws Exception {
         random = new Random(seed);
         SparseVolume copy = new SparseVolume("copy", SIZE_BYTES);
@@ -117,6 +119,10 @@ class BackupTest {
         ContentDigest back = ContentDigest.parse(source.toString());
         imported(exported(Optional.of(10L), 1, back), copy, held);
         assertThat(content(copy)).isEqualTo(content(disk.openSnapshot(1)));
+    }
+
+    static LongStream seeds() {
+        return LongStream.rangeClosed(1, Rounds.of(3, 1));
     }
 
     @Test

@@ -107,6 +107,7 @@ class QemuImgTest {
         "VDI, vdi, preallocation=off",
         "QED, qed, cluster_size=65536",
     })
+    @Tag("slow")
     void aDiskComesOutAsItWasAndACutImageNotAtAll(ImageFormat format, String driver, String options)
             throws Exception {
         Path image = image("disk." + driver, driver, options);

@@ -2,15 +2,17 @@ package io.mirach.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mirach.testing.Rounds;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 class SnapshotTreeTest {
     private static Snapshot snapshot(long id, Optional<Base> base) {
@@ -56,7 +58,7 @@ class SnapshotTreeTest {
 
     /** Against a tree that simply knows what each rests on. */
     @ParameterizedTest(name = "seed {0}")
-    @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
+    @MethodSource("seeds")
     void aTreeOfAnyHistoryKnowsWhatRestsOnWhat(long seed) {
         Random random = new Random(seed);
         SnapshotTree tree = new SnapshotTree(List.of(), Optional.empty());
@@ -87,6 +89,10 @@ class SnapshotTreeTest {
             }
             assertThat(tree.underHead()).isEqualTo(Optional.ofNullable(parents.get(head)));
         }
+    }
+
+    static LongStream seeds() {
+        return LongStream.rangeClosed(1, Rounds.of(8, 1));
     }
 
     private static boolean removed(Map<Long, Long> parents, long victim) {

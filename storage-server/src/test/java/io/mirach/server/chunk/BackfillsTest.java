@@ -36,6 +36,7 @@ import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -312,6 +313,7 @@ class BackfillsTest {
     }
 
     @Test
+    @Tag("slow")
     void belowLevelFourTheCopyLiesBesideTheStateIfItFits() {
         level = ClusterLevel.CHECKS_AT_APPLY - 1;
         start(0);

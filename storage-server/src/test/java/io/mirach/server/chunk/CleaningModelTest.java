@@ -7,6 +7,7 @@ import io.mirach.model.Block;
 import io.mirach.server.store.BlockVersions;
 import io.mirach.server.store.StoreConfigs;
 import io.mirach.server.store.copy.ChangeJournal;
+import io.mirach.testing.Rounds;
 import io.netty.buffer.ByteBufAllocator;
 import java.io.File;
 import java.io.IOException;
@@ -18,7 +19,8 @@ import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Scattered overwrites, crashes and the cleaner: no block changes, and the space is bounded. */
 class CleaningModelTest {
@@ -30,8 +32,13 @@ class CleaningModelTest {
     private final int[] versions = new int[BLOCKS];
     private int sequence;
 
+    static Stream<Arguments> runs() {
+        return Stream.of(Arguments.of(1L, true), Arguments.of(2L, true), Arguments.of(3L, false))
+                .limit(Rounds.of(3, 1));
+    }
+
     @ParameterizedTest
-    @CsvSource({"1, true", "2, true", "3, false"})
+    @MethodSource("runs")
     void blocksStayWhatTheyAreWhileTheirSegmentsGo(long seed, boolean atLevel4) throws IOException {
         Random random = new Random(seed);
         try (Replica opened = new Replica(folder, StoreConfigs.unflushed())) {

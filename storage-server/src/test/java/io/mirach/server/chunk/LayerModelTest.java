@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mirach.server.Seeds;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -70,6 +71,7 @@ class LayerModelTest {
     /** Among all steps, few flatten a clone while a layer of its own is merged. Here all do. */
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
+    @Tag("slow")
     void aFlattenedCloneShowsNothingOfItsFormerParent(long seed) {
         try (LayerRun run = new LayerRun(dir, seed)) {
             run.writeMuch(run.guests.get(0));

@@ -22,6 +22,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -93,6 +94,7 @@ class RotationTest {
     }
 
     @Test
+    @Tag("slow")
     void aUserFollowsRotationsOfEveryKindAndNoneBackwards() throws Exception {
         KeyPairGenerator rsa = KeyPairGenerator.getInstance("RSA");
         rsa.initialize(2048);

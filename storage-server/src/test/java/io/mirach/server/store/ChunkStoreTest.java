@@ -37,6 +37,7 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -88,6 +89,7 @@ class ChunkStoreTest {
 
     /** Each read sorts those that are not flushed, if another came since the read before. */
     @Test
+    @Tag("slow")
     void rangeDeletionsAreFlushedBeforeTheyAreMany() {
         LayerId layer = new LayerId(100);
         for (int i = 0; i < 1500; i++) {
@@ -272,6 +274,7 @@ class ChunkStoreTest {
     }
 
     @Test
+    @Tag("slow")
     void overwritingDoesNotFillTheDisk() {
         LayerId layer = new LayerId(1);
         for (int round = 0; round < 12; round++) {

@@ -21,6 +21,7 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -59,6 +60,7 @@ class FullDiskTest {
     }
 
     @Test
+    @Tag("slow")
     void garbageBetweenLiveBlocksIsRewrittenBitByBitInTheRoomThereIs() {
         long blocks = writeUntilLow();
         leastUsableBytes.set(DISK_BYTES);

@@ -15,14 +15,17 @@ import io.mirach.protocol.MirachException;
 import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.placement.SchedulePlan;
 import io.mirach.server.time.AgreedTime.State;
+import io.mirach.testing.Rounds;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Three members of the meta group and one other node, which exchange real messages. */
@@ -196,7 +199,7 @@ class ClusterClockTest {
     }
 
     @ParameterizedTest(name = "seed {0}")
-    @ValueSource(longs = {1, 2, 3})
+    @MethodSource("seeds")
     void noShortJumpsAndSingleRestartsMoveTheTime(long seed) {
         Random random = new Random(seed);
         pass(0);
@@ -209,6 +212,10 @@ class ClusterClockTest {
             pass(1000);
             assertThat(all).as("step %s", step).allMatch(each -> each.clock.millis() == trueMs);
         }
+    }
+
+    static LongStream seeds() {
+        return LongStream.rangeClosed(1, Rounds.of(3, 1));
     }
 
     @ParameterizedTest

@@ -30,6 +30,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -324,6 +325,7 @@ class ClientDataPathTest {
     }
 
     @Test
+    @Tag("slow")
     void thousandsOfWritesAreInFlightWithoutAThreadEach() {
         int threadsBefore = Thread.activeCount();
         AtomicInteger mostThreads = new AtomicInteger();
@@ -340,6 +342,7 @@ class ClientDataPathTest {
     }
 
     @Test
+    @Tag("slow")
     void windowOfASlotIsNeverExceededAndTheRestWaits() throws IOException {
         List<CompletableFuture<ByteBuf>> held = new ArrayList<>();
         List<ByteBuf> heldBodies = new ArrayList<>();

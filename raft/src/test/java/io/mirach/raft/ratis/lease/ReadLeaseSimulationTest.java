@@ -3,14 +3,16 @@ package io.mirach.raft.ratis.lease;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.raft.ratis.lease.LeaseCluster.Replica;
+import io.mirach.testing.Rounds;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Elections, partitions and clocks of different speed at random: at no time may one leader answer
@@ -20,7 +22,7 @@ class ReadLeaseSimulationTest {
     private static final int STEPS = 4000;
 
     @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10})
+    @MethodSource("seeds")
     void noLeaderAnswersWhileTheLeaseOfAnEarlierOneHolds(long seed) {
         Random random = new Random(seed);
         int size = random.nextBoolean() ? 3 : 5;
@@ -45,6 +47,10 @@ class ReadLeaseSimulationTest {
             check(cluster, seed, step);
         }
         assertThat(leases).as("reads granted, seed %d", seed).isPositive();
+    }
+
+    static LongStream seeds() {
+        return LongStream.rangeClosed(1, Rounds.of(10, 1));
     }
 
     private static Replica any(LeaseCluster cluster, Random random) {

@@ -73,6 +73,7 @@ class GarbageCollectionTest {
     }
 
     @Test
+    @Tag("slow")
     void overwritingInOrderMovesNothing() {
         for (int round = 0; round < 6; round++) {
             overwriteAllInOrder();
@@ -103,6 +104,7 @@ class GarbageCollectionTest {
     }
 
     @Test
+    @Tag("slow")
     void nothingIsCollectedWhileItIsHeld() {
         overwriteUntil(Effort.USUAL);
         store.holdGarbageCollection(true);
@@ -114,6 +116,7 @@ class GarbageCollectionTest {
     }
 
     @Test
+    @Tag("slow")
     void scarceRoomIsWorthMoreWork() {
         overwriteAllInOrder();
         usableBytes = StoreConfigs.SCARCE;
@@ -123,6 +126,7 @@ class GarbageCollectionTest {
     }
 
     @Test
+    @Tag("slow")
     void garbageOfAnIdleGroupIsCollectedOnceRoomIsScarce() {
         overwriteAllInOrder();
         overwriteUntil(Effort.USUAL);
@@ -135,6 +139,7 @@ class GarbageCollectionTest {
     }
 
     @Test
+    @Tag("slow")
     void garbageOfAnIdleGroupIsCollectedAfterAStartWithScarceRoom() {
         overwriteAllInOrder();
         overwriteUntil(Effort.USUAL);

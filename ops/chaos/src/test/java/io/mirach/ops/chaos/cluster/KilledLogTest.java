@@ -13,7 +13,6 @@ import io.mirach.raft.ReplicatedStateMachine;
 import io.mirach.raft.RoleChange;
 import io.mirach.raft.ratis.RatisHost;
 import io.mirach.raft.ratis.disk.ReplicaFiles;
-import io.mirach.testing.Rounds;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
@@ -32,6 +31,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -39,10 +39,11 @@ import org.junit.jupiter.api.io.TempDir;
  * A killed node has written entries that it did not sync. Once it is back it confirms them to its
  * leader, so a power cut must not take them any more.
  */
+@Tag("slow")
 class KilledLogTest {
     private static final UUID GROUP = UUID.fromString("6b1f1c7e-0000-4000-8000-000000000001");
     private static final UUID SELF = UUID.fromString("6b1f1c7e-0000-4000-8000-000000000002");
-    private static final int CUTS = Rounds.of(5, 1);
+    private static final int CUTS = 5;
     private static final int ENTRIES = 20;
     private static final int ENTRY_BYTES = 10_000;
     private static final int HEADER_BYTES = 8;

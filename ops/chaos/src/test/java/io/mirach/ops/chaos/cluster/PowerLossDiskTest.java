@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What a power cut leaves: all that was synced, over many seeds. */
 @Tag("slow")
+@Tag("slow")
 class PowerLossDiskTest {
     private static final int CUTS = 20;
     private static final int PAGES = 8;
