@@ -51,6 +51,15 @@ final class SchedulerRules {
                                     "Random.<init>",
                                     "Math.random",
                                     "UUID.randomUUID"))
+                    .orShould()
+                    .accessTargetWhere(
+                            DescribedPredicate.<JavaAccess<?>>describe(
+                                    "the common pool",
+                                    access ->
+                                            access.getTarget()
+                                                    .getFullName()
+                                                    .matches(
+                                                            "java.util.concurrent.Complet\\w+.\\w+Async(?!.*Executor).*")))
                     .as(
                             "nodes and clients take time, threads, waits and randomness from the Scheduler");
 

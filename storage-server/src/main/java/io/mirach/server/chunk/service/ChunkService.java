@@ -354,7 +354,13 @@ public final class ChunkService implements AutoCloseable {
                 ? noSuchGroup(query.group())
                 : group.readable(true)
                         .thenApplyAsync(
-                                leads -> HeldVolumes.of(group.machine().tables(), query.after()));
+                                leads -> HeldVolumes.of(group.machine().tables(), query.after()),
+                                ChunkService::listAside);
+    }
+
+    /** Not on an event loop or the lease thread, since a page has many layers. Lists are rare. */
+    private static void listAside(Runnable task) {
+        Scheduler.start("mirach-list", task);
     }
 
     /** Reads blocks; the caller owns the reply's data. */
