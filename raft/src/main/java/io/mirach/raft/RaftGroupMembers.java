@@ -16,8 +16,4 @@ public record RaftGroupMembers(UUID groupId, List<Peer> peers, Optional<UUID> fi
         peers = List.copyOf(peers);
         Objects.requireNonNull(firstLeader, "firstLeader");
     }
-
-    public RaftGroupMembers(UUID groupId, List<Peer> peers) {
-        this(groupId, peers, Optional.empty());
-    }
 }

@@ -46,39 +46,6 @@ public record RaftHostConfig(
         Objects.requireNonNull(address, "address");
     }
 
-    /** With the memory of this process, and no limit on disk space. */
-    public RaftHostConfig(
-            UUID peerId,
-            Path storageDir,
-            String address,
-            Duration electionTimeoutMin,
-            Duration electionTimeoutMax,
-            Duration readLease,
-            Duration readLeaseInterval,
-            int maxEntryBytes,
-            int maxEntriesInFlight,
-            long maxQueuedBytes,
-            long checkpointBytes,
-            long logRetentionBytes,
-            PeerConnections connections) {
-        this(
-                peerId,
-                storageDir,
-                address,
-                electionTimeoutMin,
-                electionTimeoutMax,
-                readLease,
-                readLeaseInterval,
-                maxEntryBytes,
-                maxEntriesInFlight,
-                maxQueuedBytes,
-                checkpointBytes,
-                logRetentionBytes,
-                connections,
-                RaftMemory.OF_PROCESS,
-                LogSpace.UNLIMITED);
-    }
-
     /** The measured defaults. */
     public static RaftHostConfig defaults(UUID peerId, Path storageDir, String address) {
         return new RaftHostConfig(
@@ -95,6 +62,8 @@ public record RaftHostConfig(
                 32L << 20,
                 256L << 20,
                 256L << 20,
-                PeerConnections.PLAIN);
+                PeerConnections.PLAIN,
+                RaftMemory.OF_PROCESS,
+                LogSpace.UNLIMITED);
     }
 }

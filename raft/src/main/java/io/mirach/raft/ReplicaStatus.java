@@ -96,9 +96,5 @@ public record ReplicaStatus(
             long matchIndex,
             long lastContactMs,
             boolean needsBackfill,
-            Optional<String> distrust) {
-        public Follower(UUID peer, long matchIndex, long lastContactMs, boolean needsBackfill) {
-            this(peer, matchIndex, lastContactMs, needsBackfill, Optional.empty());
-        }
-    }
+            Optional<String> distrust) {}
 }

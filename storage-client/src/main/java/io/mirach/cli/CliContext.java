@@ -29,12 +29,6 @@ public record CliContext(
         Objects.requireNonNull(input, "input");
     }
 
-    /** With nobody to answer questions. */
-    public CliContext(
-            Map<String, String> environment, Path home, boolean terminal, CliClock clock) {
-        this(environment, home, terminal, clock, InputStream.nullInputStream());
-    }
-
     /** This process's own surroundings. */
     public static CliContext ofProcess() {
         return new CliContext(

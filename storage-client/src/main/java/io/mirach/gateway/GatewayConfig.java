@@ -96,35 +96,4 @@ public record GatewayConfig(
     boolean listens() {
         return !listen.isEmpty() || !listenNvme.isEmpty();
     }
-
-    /** One that joins by a code, if at all. */
-    public GatewayConfig(
-            String name,
-            List<HttpEndpoint> endpoints,
-            List<NbdAddress> listen,
-            Path stateDir,
-            boolean autoAttach,
-            NbdLimits limits,
-            Duration ioTimeout,
-            LoopConfig loops,
-            Duration shutdownTimeout,
-            List<AdvertisedAddress> advertise,
-            Optional<NodeAddress> httpAddress,
-            List<NvmeAddress> listenNvme) {
-        this(
-                name,
-                endpoints,
-                listen,
-                stateDir,
-                autoAttach,
-                limits,
-                ioTimeout,
-                loops,
-                shutdownTimeout,
-                advertise,
-                httpAddress,
-                listenNvme,
-                Optional.empty(),
-                Optional.empty());
-    }
 }

@@ -263,7 +263,8 @@ final class GatewayExports implements ExportCatalog {
                 volume.name(),
                 volume.sizeBytes(),
                 readOnly,
-                readOnly ? "Mirach volume, read-only" : "Mirach volume");
+                readOnly ? "Mirach volume, read-only" : "Mirach volume",
+                List.of());
     }
 
     private ExportDescription describeWithBitmaps(ClusterImage image, Volume volume) {

@@ -188,7 +188,11 @@ final class ServedVolume {
         NbdExport hold =
                 new NbdExport(
                         new ExportDescription(
-                                name, volume.sizeBytes(), volume.readOnly(), description(volume)),
+                                name,
+                                volume.sizeBytes(),
+                                volume.readOnly(),
+                                description(volume),
+                                List.of()),
                         presence -> metrics.measured(writeOrder.connect(volume, presence)),
                         this::left);
         holds.add(hold);

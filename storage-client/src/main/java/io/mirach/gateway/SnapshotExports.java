@@ -83,7 +83,8 @@ final class SnapshotExports {
                 new SnapshotName(volume.name(), snapshot.name()).toString(),
                 snapshot.sizeBytes(),
                 true,
-                "snapshot of a Mirach volume");
+                "snapshot of a Mirach volume",
+                List.of());
     }
 
     /** The snapshots of a volume that clients can have the changes since, the oldest first. */

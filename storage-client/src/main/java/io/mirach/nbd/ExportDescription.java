@@ -25,11 +25,6 @@ public record ExportDescription(
         }
     }
 
-    /** Without anything to compare with. */
-    public ExportDescription(String name, long sizeBytes, boolean readOnly, String text) {
-        this(name, sizeBytes, readOnly, text, List.of());
-    }
-
     public ExportDescription {
         bitmaps = List.copyOf(bitmaps);
         Objects.requireNonNull(name, "name");

@@ -8,6 +8,7 @@ import io.mirach.admin.VolumeView;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeOptions;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.time.Duration;
@@ -46,7 +47,7 @@ final class NewVolume {
 
     CreateVolumeRequest request(Optional<String> pool) {
         VolumeLabels labels = new VolumeLabels(VolumeLabels.DEFAULT_PROJECT, Map.of(TAG, mark));
-        return new CreateVolumeRequest(name, sizeBytes, 0, false, labels, Optional.empty(), pool);
+        return new CreateVolumeRequest(name, sizeBytes, 0, labels, Optional.empty(), pool, VolumeOptions.Change.NONE);
     }
 
     ChosenVolume create(Optional<String> pool) throws InterruptedException {
@@ -85,9 +86,9 @@ final class NewVolume {
         VolumeSettings withoutTag =
                 new VolumeSettings(
                         Optional.empty(),
-                        Optional.empty(),
                         Optional.of(
-                                new VolumeLabels.Change(Optional.empty(), Map.of(), List.of(TAG))));
+                                new VolumeLabels.Change(Optional.empty(), Map.of(), List.of(TAG))),
+                        VolumeOptions.Change.NONE);
         supervisor.watch(
                 () -> admin.changeVolume(name, withoutTag),
                 v -> !v.labels().tags().containsKey(TAG),
@@ -135,7 +136,7 @@ final class NewVolume {
         }
         if (!detachedIn(DETACH_LIMIT)) {
             // By force what this process could not give back.
-            admin.detach(name, new DetachRequest(true));
+            admin.detach(name, new DetachRequest(true, Optional.empty()));
             detachedIn(DETACH_LIMIT);
         }
         // It may have the snapshot that an imported backup ends with.

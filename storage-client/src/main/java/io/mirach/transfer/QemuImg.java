@@ -319,7 +319,11 @@ final class QemuImg {
     private record OneVolume(VolumeIo volume) implements ExportCatalog {
         private ExportDescription description() {
             return new ExportDescription(
-                    volume.name(), volume.sizeBytes(), volume.readOnly(), "Mirach volume");
+                    volume.name(),
+                    volume.sizeBytes(),
+                    volume.readOnly(),
+                    "Mirach volume",
+                    List.of());
         }
 
         @Override

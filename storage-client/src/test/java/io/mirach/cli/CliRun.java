@@ -4,6 +4,7 @@ import io.mirach.cli.access.AccessCommandProvider;
 import io.mirach.cli.cluster.ClusterCommandProvider;
 import io.mirach.cli.load.LoadCommandProvider;
 import io.mirach.cli.volume.VolumeCommandProvider;
+import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
@@ -38,6 +39,6 @@ public record CliRun(int exitCode, String out, String err) {
     }
 
     static CliContext context(Map<String, String> environment, Path home, CliClock clock) {
-        return new CliContext(environment, home, false, clock);
+        return new CliContext(environment, home, false, clock, InputStream.nullInputStream());
     }
 }

@@ -11,6 +11,7 @@ import io.mirach.protocol.MirachException;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.Token;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -27,7 +28,8 @@ class ClusterChoiceTest {
 
     private ClusterChoice choice(Map<String, String> environment, String... endpoint) {
         return new ClusterChoice(
-                new CliContext(environment, home, false, CliClock.system()),
+                new CliContext(
+                        environment, home, false, CliClock.system(), InputStream.nullInputStream()),
                 Stream.of(endpoint).findFirst());
     }
 

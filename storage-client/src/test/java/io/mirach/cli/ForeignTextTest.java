@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mirach.model.Attachment;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Gateway;
 import io.mirach.model.Printable;
 import io.mirach.protocol.Json;
@@ -14,6 +15,8 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
 
 /** Text that others have chosen. */
@@ -53,7 +56,16 @@ class ForeignTextTest extends CliOnFakeServer {
                     List.of(
                             new Gateway("g", bad, List.of()),
                             new Gateway("g", "h", List.of(bad)))) {
-                assertThatThrownBy(() -> new RegisterGateway(gateway, List.of()))
+                assertThatThrownBy(
+                                () ->
+                                        new RegisterGateway(
+                                                gateway,
+                                                List.of(),
+                                                Optional.empty(),
+                                                ClusterLevel.TOLD,
+                                                OptionalInt.empty(),
+                                                Optional.empty(),
+                                                Optional.empty()))
                         .hasMessageContaining("at most");
             }
             assertThatThrownBy(
@@ -65,7 +77,9 @@ class ForeignTextTest extends CliOnFakeServer {
                                             bad,
                                             "s",
                                             false,
-                                            0))
+                                            0,
+                                            ClusterLevel.TOLD,
+                                            Optional.empty()))
                     .hasMessageContaining("at most");
         }
     }

@@ -12,6 +12,7 @@ import io.mirach.model.NodeDuty;
 import io.mirach.model.PathState;
 import io.mirach.protocol.Json;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -177,7 +178,8 @@ class TopCommandTest extends CliOnFakeServer {
                         Map.of("MIRACH_ENDPOINT", server.endpoint().toString()),
                         Path.of("/nonexistent"),
                         true,
-                        clock);
+                        clock,
+                        InputStream.nullInputStream());
         String screen = "\033[H\033[2Jno volume was read or written in the last 2s\n";
         assertThat(CliRun.of(terminal, CliRun.COMMANDS, "top").out()).isEqualTo(screen + screen);
     }

@@ -38,7 +38,9 @@ class AdvertisingTest {
                                 .map(AdvertisedAddress::parse)
                                 .toList(),
                         Optional.empty(),
-                        List.of());
+                        List.of(),
+                        Optional.empty(),
+                        Optional.empty());
         return Advertising.uris(config, addresses, false);
     }
 

@@ -60,7 +60,9 @@ class GatewayProcessTest {
                 Duration.ofSeconds(5),
                 List.of(),
                 httpAddress,
-                List.of());
+                List.of(),
+                Optional.empty(),
+                Optional.empty());
     }
 
     private void start(String... listen) {

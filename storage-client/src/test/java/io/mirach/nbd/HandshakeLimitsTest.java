@@ -80,7 +80,10 @@ class HandshakeLimitsTest {
             return ExportCatalog.Page.only(
                     IntStream.range(0, COUNT)
                             .peek(i -> told.incrementAndGet())
-                            .mapToObj(i -> new ExportDescription("volume-" + i, 4096, false, ""))
+                            .mapToObj(
+                                    i ->
+                                            new ExportDescription(
+                                                    "volume-" + i, 4096, false, "", List.of()))
                             .iterator());
         }
 

@@ -15,6 +15,7 @@ import io.mirach.client.AttachedVolume;
 import io.mirach.client.MirachClient;
 import io.mirach.model.Attachment;
 import io.mirach.model.Attachment.Mode;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Epoch;
 import io.mirach.model.Gateway;
 import io.mirach.model.VolumeId;
@@ -33,6 +34,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
@@ -354,14 +356,22 @@ class AttachmentIT {
         caller.ask(
                         Opcode.REGISTER_GATEWAY,
                         new RegisterGateway(
-                                new Gateway(gateway, gateway + "-host", List.of()), List.of()))
+                                new Gateway(gateway, gateway + "-host", List.of()),
+                                List.of(),
+                                Optional.empty(),
+                                ClusterLevel.TOLD,
+                                OptionalInt.empty(),
+                                Optional.empty(),
+                                Optional.empty()))
                 .orTimeout(60, TimeUnit.SECONDS)
                 .join();
     }
 
     private static void renew(NodeCaller caller, String secret, VolumeId volume, Epoch epoch) {
         RenewAttachments.Held each = new RenewAttachments.Held(volume, epoch);
-        caller.ask(Opcode.RENEW_ATTACHMENTS, new RenewAttachments("gw-1", secret, List.of(each)))
+        caller.ask(
+                        Opcode.RENEW_ATTACHMENTS,
+                        new RenewAttachments("gw-1", secret, List.of(each), ClusterLevel.TOLD))
                 .orTimeout(60, TimeUnit.SECONDS)
                 .join();
     }

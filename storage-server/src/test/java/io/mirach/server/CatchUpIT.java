@@ -61,7 +61,13 @@ class CatchUpIT {
                         16 * MIB,
                         Duration.ZERO,
                         Duration.ZERO);
-        cluster = new InProcessCluster(folder, 3, 1, config -> config.withReplication(slowCopies));
+        cluster =
+                new InProcessCluster(
+                        folder,
+                        3,
+                        1,
+                        config ->
+                                NodeDraft.edited(config, draft -> draft.replication = slowCopies));
         cluster.startAll();
         cluster.admin().initCluster(new InitRequest(cluster.httpAddresses(), 1));
         awaitWhole();

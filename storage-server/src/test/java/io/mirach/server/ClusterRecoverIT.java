@@ -40,6 +40,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
@@ -96,9 +97,13 @@ class ClusterRecoverIT {
         cluster.reconfigure(
                 0,
                 config ->
-                        config.with(
-                                new SecurityConfig(
-                                        Optional.of(folder.resolve("state")), Optional.empty())));
+                        NodeDraft.edited(
+                                config,
+                                draft ->
+                                        draft.security =
+                                                new SecurityConfig(
+                                                        Optional.of(folder.resolve("state")),
+                                                        Optional.empty())));
         cluster.start(0);
         write(before, MIB, 1);
         awaitLeaders();
@@ -214,9 +219,13 @@ class ClusterRecoverIT {
         cluster.reconfigure(
                 0,
                 config ->
-                        config.with(
-                                new SecurityConfig(
-                                        Optional.of(folder.resolve("state")), Optional.empty())));
+                        NodeDraft.edited(
+                                config,
+                                draft ->
+                                        draft.security =
+                                                new SecurityConfig(
+                                                        Optional.of(folder.resolve("state")),
+                                                        Optional.empty())));
         cluster.start(0);
 
         assertThat(mirach("cluster recover --dry-run")).contains("is quarantined, but readable");
@@ -320,7 +329,8 @@ class ClusterRecoverIT {
                                         "unix:" + folder.resolve("state/admin.sock")),
                                 folder,
                                 false,
-                                CliClock.system()),
+                                CliClock.system(),
+                                InputStream.nullInputStream()),
                         List.of(new ClusterCommandProvider()))
                 .setOut(new PrintWriter(text))
                 .setErr(new PrintWriter(text))

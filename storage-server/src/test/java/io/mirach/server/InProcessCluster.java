@@ -18,7 +18,9 @@ import io.mirach.protocol.HttpEndpoint;
 import io.mirach.raft.LoopbackPorts;
 import io.mirach.server.chunk.service.ChunkServiceConfig;
 import io.mirach.server.cluster.AttachmentTerms;
+import io.mirach.server.node.config.DeviceClasses;
 import io.mirach.server.node.config.NodeConfig;
+import io.mirach.server.node.config.SecurityConfig;
 import io.mirach.server.store.StoreConfig;
 import io.mirach.tls.Credentials;
 import java.io.IOException;
@@ -52,7 +54,11 @@ public final class InProcessCluster implements AutoCloseable {
     }
 
     public InProcessCluster(Path folder, int nodes, int dirsPerNode, Duration attachmentTerm) {
-        this(folder, nodes, dirsPerNode, config -> config.withAttachmentTerm(attachmentTerm));
+        this(
+                folder,
+                nodes,
+                dirsPerNode,
+                config -> NodeDraft.edited(config, draft -> draft.attachmentTerm = attachmentTerm));
     }
 
     public InProcessCluster(
@@ -96,7 +102,12 @@ public final class InProcessCluster implements AutoCloseable {
                 store,
                 ChunkServiceConfig.defaults(),
                 NodeConfig.Replication.DEFAULT,
-                new LoopConfig(1));
+                new LoopConfig(1),
+                AttachmentTerms.DEFAULT_TERM,
+                NodeConfig.DEFAULT_TRASH_KEEP,
+                List.of(),
+                SecurityConfig.NONE,
+                DeviceClasses.NONE);
     }
 
     /** All nodes have other addresses, and are told of them; they must be stopped. */
@@ -105,7 +116,8 @@ public final class InProcessCluster implements AutoCloseable {
             renumber(i);
         }
         List<HttpEndpoint> endpoints = httpAddresses().stream().map(HttpEndpoint::parse).toList();
-        configs.replaceAll(config -> config.withEndpoints(endpoints));
+        configs.replaceAll(
+                config -> NodeDraft.edited(config, draft -> draft.endpoints = endpoints));
     }
 
     /** A node has other addresses, and knows of no other's; it must be stopped. */
@@ -114,19 +126,14 @@ public final class InProcessCluster implements AutoCloseable {
         int port = LoopbackPorts.findFree(2 + old.dataDirs().size());
         configs.set(
                 index,
-                new NodeConfig(
-                        old.name(),
-                        old.dataDirs(),
-                        new NodeAddress("127.0.0.1", port),
-                        new NodeAddress("127.0.0.1", port + 1),
-                        new NodeAddress("127.0.0.1", port + 2),
-                        old.zone(),
-                        old.rack(),
-                        old.labels(),
-                        old.store(),
-                        old.chunks(),
-                        old.replication(),
-                        old.eventLoops()));
+                NodeDraft.edited(
+                        old,
+                        draft -> {
+                            draft.nativeAddress = new NodeAddress("127.0.0.1", port);
+                            draft.httpAddress = new NodeAddress("127.0.0.1", port + 1);
+                            draft.raftAddress = new NodeAddress("127.0.0.1", port + 2);
+                            draft.endpoints = List.of();
+                        }));
     }
 
     /** A node has another configuration; it must be stopped. */

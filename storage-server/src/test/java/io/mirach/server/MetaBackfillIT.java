@@ -32,16 +32,18 @@ class MetaBackfillIT {
     @TempDir Path folder;
 
     private static NodeConfig littleLog(NodeConfig config) {
-        return VerifyIT.flushedOnClose(config)
-                .withReplication(
-                        new NodeConfig.Replication(
-                                LOG_BYTES,
-                                LOG_BYTES,
-                                LOG_BYTES,
-                                LOG_BYTES,
-                                LOG_BYTES,
-                                Duration.ZERO,
-                                Duration.ZERO));
+        return NodeDraft.edited(
+                VerifyIT.flushedOnClose(config),
+                draft ->
+                        draft.replication =
+                                new NodeConfig.Replication(
+                                        LOG_BYTES,
+                                        LOG_BYTES,
+                                        LOG_BYTES,
+                                        LOG_BYTES,
+                                        LOG_BYTES,
+                                        Duration.ZERO,
+                                        Duration.ZERO));
     }
 
     private static PgView metaGroup(InProcessCluster cluster) {

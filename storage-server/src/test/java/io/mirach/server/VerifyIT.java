@@ -42,28 +42,20 @@ class VerifyIT {
     /** What was changed must not be overwritten by a replay of the log. */
     static NodeConfig flushedOnClose(NodeConfig config) {
         StoreConfig store = config.store();
-        return new NodeConfig(
-                config.name(),
-                config.dataDirs(),
-                config.nativeAddress(),
-                config.httpAddress(),
-                config.raftAddress(),
-                config.zone(),
-                config.rack(),
-                config.labels(),
-                new StoreConfig(
-                        store.blockCacheBytes(),
-                        store.readCacheBytes(),
-                        store.writeBufferBytes(),
-                        store.groupWriteBufferBytes(),
-                        store.blobFileBytes(),
-                        store.backgroundJobs(),
-                        store.maxOpenFiles(),
-                        store.reclaimBytesPerSecond(),
-                        /* flushOnClose= */ true),
-                config.chunks(),
-                config.replication(),
-                config.eventLoops());
+        return NodeDraft.edited(
+                config,
+                draft ->
+                        draft.store =
+                                new StoreConfig(
+                                        store.blockCacheBytes(),
+                                        store.readCacheBytes(),
+                                        store.writeBufferBytes(),
+                                        store.groupWriteBufferBytes(),
+                                        store.blobFileBytes(),
+                                        store.backgroundJobs(),
+                                        store.maxOpenFiles(),
+                                        store.reclaimBytesPerSecond(),
+                                        /* flushOnClose= */ true));
     }
 
     private static byte[] filled(int value) {

@@ -16,6 +16,7 @@ import io.mirach.model.Block;
 import io.mirach.model.NvmeAddress;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -53,7 +54,13 @@ public final class FirstReads {
 
     /** Takes the number of rounds and the image's GiB. It leaves its volumes behind. */
     public static void main(String[] arguments) throws Exception {
-        CliContext context = new CliContext(System.getenv(), Path.of(""), false, CliClock.system());
+        CliContext context =
+                new CliContext(
+                        System.getenv(),
+                        Path.of(""),
+                        false,
+                        CliClock.system(),
+                        InputStream.nullInputStream());
         AdminClient admin = new ClusterChoice(context, Optional.empty()).client();
         try (EventLoops loops = EventLoops.start("host", 1)) {
             new FirstReads(admin, loops, Long.parseLong(arguments[1]) << 30)
@@ -87,7 +94,7 @@ public final class FirstReads {
     }
 
     private void fillImage() throws Exception {
-        admin.createVolume(new CreateVolumeRequest(IMAGE, sizeBytes, 0));
+        admin.createVolume(CreateVolumeRequest.of(IMAGE, sizeBytes, 0));
         HostOrderView order = order(IMAGE);
         try (NvmeHost host = connect(order)) {
             RequestPipeline writes = new RequestPipeline(8);
@@ -119,9 +126,9 @@ public final class FirstReads {
         if (clone) {
             // Of the volume and not of a snapshot, as Cinder's image cache and Proxmox's templates
             // do.
-            admin.cloneVolume(IMAGE, new CloneRequest(name, Optional.empty(), Optional.empty()));
+            admin.cloneVolume(IMAGE, CloneRequest.of(name, Optional.empty(), Optional.empty()));
         } else {
-            admin.createVolume(new CreateVolumeRequest(name, sizeBytes, 0));
+            admin.createVolume(CreateVolumeRequest.of(name, sizeBytes, 0));
         }
         long createdNanos = System.nanoTime() - startNanos;
         HostOrderView order = order(name);

@@ -86,6 +86,7 @@ public class FrameCodecBenchmark {
                         identity,
                         0,
                         false,
+                        false,
                         new int[payloadBytes >> 12],
                         data);
         ByteBuf body = WriteRequestCodec.encode(request, allocator);

@@ -16,7 +16,10 @@ import io.mirach.protocol.HttpEndpoint;
 import io.mirach.raft.LoopbackPorts;
 import io.mirach.server.StorageServer;
 import io.mirach.server.chunk.service.ChunkServiceConfig;
+import io.mirach.server.cluster.AttachmentTerms;
+import io.mirach.server.node.config.DeviceClasses;
 import io.mirach.server.node.config.NodeConfig;
+import io.mirach.server.node.config.SecurityConfig;
 import io.mirach.server.store.StoreConfig;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -100,7 +103,7 @@ final class LoopbackCluster implements AutoCloseable {
 
     /** Creates a volume and attaches it. */
     AttachedVolume attachNew(String name, long sizeBytes) throws Exception {
-        admin.createVolume(new CreateVolumeRequest(name, sizeBytes, 0));
+        admin.createVolume(CreateVolumeRequest.of(name, sizeBytes, 0));
         return client.orElseThrow()
                 .attach(name, Attachment.Mode.READ_WRITE)
                 .get(STEP_LIMIT_SECONDS, TimeUnit.SECONDS);
@@ -132,7 +135,13 @@ final class LoopbackCluster implements AutoCloseable {
                             StoreConfig.defaults(),
                             ChunkServiceConfig.defaults(),
                             NodeConfig.Replication.DEFAULT,
-                            new LoopConfig(NodeConfig.DEFAULT_EVENT_LOOPS)));
+                            new LoopConfig(
+                                    NodeConfig.DEFAULT_EVENT_LOOPS, LoopConfig.DEFAULT_BUSY_POLL),
+                            AttachmentTerms.DEFAULT_TERM,
+                            NodeConfig.DEFAULT_TRASH_KEEP,
+                            List.of(),
+                            SecurityConfig.NONE,
+                            DeviceClasses.NONE));
         }
         return configs;
     }

@@ -117,7 +117,7 @@ public class NbdSessionBenchmark {
     /** Offers one volume, which is detached when its session leaves. */
     private record OneExport(MemoryVolume volume) implements ExportCatalog {
         private ExportDescription description() {
-            return new ExportDescription(volume.name(), volume.sizeBytes(), false, "");
+            return new ExportDescription(volume.name(), volume.sizeBytes(), false, "", List.of());
         }
 
         @Override

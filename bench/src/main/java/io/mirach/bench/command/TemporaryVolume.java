@@ -12,6 +12,7 @@ import io.mirach.cli.Progress;
 import io.mirach.model.Attachment;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeOptions;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.time.Duration;
@@ -58,7 +59,13 @@ final class TemporaryVolume {
         created = true;
         admin.createVolume(
                 new CreateVolumeRequest(
-                        name, sizeBytes, 0, false, VolumeLabels.NONE, Optional.empty(), pool));
+                        name,
+                        sizeBytes,
+                        0,
+                        VolumeLabels.NONE,
+                        Optional.empty(),
+                        pool,
+                        VolumeOptions.Change.NONE));
         VolumeView volume =
                 progress.watch(
                         () -> admin.volume(name),
@@ -76,7 +83,11 @@ final class TemporaryVolume {
     List<String> export(Optional<String> gateway, Attachment.Mode mode)
             throws InterruptedException {
         ordered = true;
-        ExportView order = admin.export(name, new ExportRequest(gateway, mode));
+        ExportView order =
+                admin.export(
+                        name,
+                        new ExportRequest(
+                                gateway, mode, false, Optional.empty(), Optional.empty()));
         VolumeView volume =
                 progress.watch(
                         () -> admin.volume(name),

@@ -11,6 +11,7 @@ import io.mirach.nbd.NbdAddress;
 import io.mirach.nbd.NbdLimits;
 import io.mirach.nbd.NbdServer;
 import io.mirach.protocol.Json;
+import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
@@ -59,7 +60,12 @@ class BenchCommandTest {
         StringWriter err = new StringWriter();
         CommandLine command =
                 MirachCli.commandLine(
-                        new CliContext(Map.of(), home, false, CliClock.system()),
+                        new CliContext(
+                                Map.of(),
+                                home,
+                                false,
+                                CliClock.system(),
+                                InputStream.nullInputStream()),
                         List.of(new BenchCommands()));
         command.setOut(new PrintWriter(out));
         command.setErr(new PrintWriter(err));

@@ -41,7 +41,7 @@ final class MemoryExport implements ExportCatalog, AttachedVolume {
     }
 
     private ExportDescription description() {
-        return new ExportDescription("disk", SIZE_BYTES, false, "");
+        return new ExportDescription("disk", SIZE_BYTES, false, "", List.of());
     }
 
     @Override

@@ -211,6 +211,12 @@ class ArchitectureTest {
                     .dependOnClassesThat(
                             resideInAnyPackage("org.rocksdb..", "java.io..", "java.nio.file.."));
 
+    @ArchTest
+    static final ArchRule metadataTrust = partKnowsOnly("io.mirach.server.metadata", "trust");
+
+    @ArchTest
+    static final ArchRule metadataAudit = partKnowsOnly("io.mirach.server.metadata", "audit");
+
     @ArchTest static final ArchRule metrics = knowsOnly("metrics");
 
     @ArchTest static final ArchRule load = knowsOnly("load", "model");

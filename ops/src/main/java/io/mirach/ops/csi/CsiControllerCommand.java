@@ -13,6 +13,7 @@ import io.mirach.ops.csi.rpc.SocketServer;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.tls.Token;
+import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
@@ -84,7 +85,12 @@ final class CsiControllerCommand implements Callable<Integer> {
         tokenFile.ifPresent(file -> environment.put("MIRACH_TOKEN", token(file)));
         authority.ifPresent(file -> environment.put("MIRACH_CA", file.toString()));
         return new ClusterChoice(
-                        new CliContext(environment, context.home(), false, context.clock()),
+                        new CliContext(
+                                environment,
+                                context.home(),
+                                false,
+                                context.clock(),
+                                InputStream.nullInputStream()),
                         endpoint)
                 .client();
     }

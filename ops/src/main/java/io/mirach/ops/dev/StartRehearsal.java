@@ -10,6 +10,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintWriter;
 import java.net.Proxy;
 import java.net.URI;
@@ -161,7 +162,8 @@ public final class StartRehearsal {
                         Map.of(CliContext.ENDPOINT_VARIABLE, settings.endpoints()),
                         folder,
                         false,
-                        clock);
+                        clock,
+                        InputStream.nullInputStream());
         return MirachCli.commandLine(context, MirachCli.installed()).setOut(out).setErr(out);
     }
 

@@ -6,8 +6,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 
 /** A batch on its way into Ratis, in the same process: the batch itself travels along. */
 record EntryMessage(EntryBatch<?> batch, ByteString content) implements Message {
-    EntryMessage(EntryBatch<?> batch) {
-        this(batch, UnsafeByteOperations.unsafeWrap(batch.entry()));
+    static EntryMessage of(EntryBatch<?> batch) {
+        return new EntryMessage(batch, UnsafeByteOperations.unsafeWrap(batch.entry()));
     }
 
     @Override

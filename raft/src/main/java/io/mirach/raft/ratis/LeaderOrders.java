@@ -81,7 +81,7 @@ record LeaderOrders<R>(
     public void append(EntryBatch<R> batch) {
         timer.appending(batch);
         group.calls()
-                .append(new EntryMessage(batch))
+                .append(EntryMessage.of(batch))
                 .whenComplete(
                         (reply, thrown) -> {
                             // Applied batches are complete already: their replies never pass

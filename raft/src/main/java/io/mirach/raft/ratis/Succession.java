@@ -176,7 +176,9 @@ final class Succession {
         replicas.create(
                 to,
                 InitialMembers.entry(
-                        new RaftGroupMembers(to, List.of(self)), Optional.empty(), members),
+                        new RaftGroupMembers(to, List.of(self), Optional.empty()),
+                        Optional.empty(),
+                        members),
                 beginning.term(),
                 // Made anew in no group: it has its vote.
                 new Rebirth(-1, beginning.state().index()));

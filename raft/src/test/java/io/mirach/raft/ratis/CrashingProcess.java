@@ -1,7 +1,9 @@
 package io.mirach.raft.ratis;
 
+import io.mirach.raft.LogSpace;
 import io.mirach.raft.RaftGroupMembers;
 import io.mirach.raft.RaftHostConfig;
+import io.mirach.raft.RaftMemory;
 import io.mirach.raft.ReplicatedLog;
 import io.mirach.raft.ratis.LedgerStateMachine.Receipt;
 import java.nio.file.Path;
@@ -69,6 +71,8 @@ final class CrashingProcess {
                 quick.maxQueuedBytes(),
                 2 << 20,
                 quick.logRetentionBytes(),
-                quick.connections());
+                quick.connections(),
+                RaftMemory.OF_PROCESS,
+                LogSpace.UNLIMITED);
     }
 }

@@ -10,6 +10,7 @@ import io.mirach.raft.ratis.TestCluster.Node;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,7 +25,9 @@ class EmptyVoterIT {
         try (TestCluster cluster = new TestCluster(directory, 3, TestCluster::quick)) {
             var members =
                     new RaftGroupMembers(
-                            group, cluster.nodes.stream().map(node -> node.peer).toList());
+                            group,
+                            cluster.nodes.stream().map(node -> node.peer).toList(),
+                            Optional.empty());
             Node empty = cluster.nodes.get(2);
             List<Node> founders = cluster.nodes.subList(0, 2);
             founders.forEach(node -> get(node.host.createGroup(members)));

@@ -6,10 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.mirach.raft.LogSpace;
 import io.mirach.raft.LoopbackPorts;
 import io.mirach.raft.OutcomeUnknownException;
 import io.mirach.raft.RaftHost;
 import io.mirach.raft.RaftHostConfig;
+import io.mirach.raft.RaftMemory;
 import io.mirach.raft.RefusedException;
 import io.mirach.raft.RefusedException.Reason;
 import io.mirach.raft.ReplicatedLog;
@@ -303,7 +305,9 @@ class FailoverIT {
                 quick.maxQueuedBytes(),
                 bytes,
                 quick.logRetentionBytes(),
-                quick.connections());
+                quick.connections(),
+                RaftMemory.OF_PROCESS,
+                LogSpace.UNLIMITED);
     }
 
     @Test

@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.mirach.raft.LogPosition;
+import io.mirach.raft.LogSpace;
 import io.mirach.raft.Members;
 import io.mirach.raft.Peer;
 import io.mirach.raft.RaftHostConfig;
+import io.mirach.raft.RaftMemory;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.raft.ReplicatedLog;
 import io.mirach.raft.ratis.LedgerStateMachine.Receipt;
@@ -59,7 +61,9 @@ class LaggingFollowerIT {
                 config.maxQueuedBytes(),
                 CHECKPOINT_BYTES,
                 retentionBytes,
-                config.connections());
+                config.connections(),
+                RaftMemory.OF_PROCESS,
+                LogSpace.UNLIMITED);
     }
 
     private static void write(ReplicatedLog<Receipt> log, long bytes) {

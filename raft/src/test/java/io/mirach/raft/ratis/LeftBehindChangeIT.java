@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
@@ -49,7 +50,7 @@ class LeftBehindChangeIT {
         group = UUID.randomUUID();
         learner = cluster.nodes.get(3);
         List<Node> voters = cluster.nodes.subList(0, 3);
-        RaftGroupMembers members = new RaftGroupMembers(group, peers(voters));
+        RaftGroupMembers members = new RaftGroupMembers(group, peers(voters), Optional.empty());
         voters.stream()
                 .map(node -> node.host.createGroup(members))
                 .toList()

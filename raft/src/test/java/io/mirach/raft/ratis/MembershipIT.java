@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -29,7 +30,8 @@ class MembershipIT extends ThreeVoters {
     private void createLearner(Node node, LogPosition without) {
         get(
                 node.host.createLearner(
-                        new RaftGroupMembers(group, peers(List.of(leader, other))),
+                        new RaftGroupMembers(
+                                group, peers(List.of(leader, other)), Optional.empty()),
                         node.peer,
                         without));
     }

@@ -7,8 +7,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.mirach.raft.LogPosition;
+import io.mirach.raft.LogSpace;
 import io.mirach.raft.RaftGroupMembers;
 import io.mirach.raft.RaftHostConfig;
+import io.mirach.raft.RaftMemory;
 import io.mirach.raft.RefusedException;
 import io.mirach.raft.RefusedException.Reason;
 import io.mirach.raft.ReplicaStatus;
@@ -24,6 +26,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -67,7 +70,9 @@ class ReplicatedLogIT {
                 MAX_QUEUED_BYTES,
                 steady.checkpointBytes(),
                 steady.logRetentionBytes(),
-                steady.connections());
+                steady.connections(),
+                RaftMemory.OF_PROCESS,
+                LogSpace.UNLIMITED);
     }
 
     @AfterAll
@@ -345,7 +350,8 @@ class ReplicatedLogIT {
     @Test
     void groupOfOthersIsNotCreated() {
         UUID other = UUID.randomUUID();
-        RaftGroupMembers members = new RaftGroupMembers(other, List.of(cluster.nodes.get(1).peer));
+        RaftGroupMembers members =
+                new RaftGroupMembers(other, List.of(cluster.nodes.get(1).peer), Optional.empty());
         assertThatThrownBy(() -> get(cluster.nodes.get(0).host.createGroup(members)))
                 .isInstanceOf(IllegalArgumentException.class);
         assertThat(cluster.nodes.get(0).host.groups()).doesNotContain(other);

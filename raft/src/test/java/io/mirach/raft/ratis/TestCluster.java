@@ -5,12 +5,14 @@ import static org.awaitility.Awaitility.await;
 
 import io.mirach.raft.BackfillListener;
 import io.mirach.raft.LogPosition;
+import io.mirach.raft.LogSpace;
 import io.mirach.raft.LoopbackPorts;
 import io.mirach.raft.OutcomeUnknownException;
 import io.mirach.raft.Peer;
 import io.mirach.raft.RaftGroupMembers;
 import io.mirach.raft.RaftHost;
 import io.mirach.raft.RaftHostConfig;
+import io.mirach.raft.RaftMemory;
 import io.mirach.raft.ReadLease;
 import io.mirach.raft.RefusedException;
 import io.mirach.raft.ReplicaStatus.Role;
@@ -27,6 +29,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -199,7 +202,9 @@ final class TestCluster implements AutoCloseable {
                 config.maxQueuedBytes(),
                 config.checkpointBytes(),
                 config.logRetentionBytes(),
-                config.connections());
+                config.connections(),
+                RaftMemory.OF_PROCESS,
+                LogSpace.UNLIMITED);
     }
 
     private CompletableFuture<Set<UUID>> ask(
@@ -218,7 +223,8 @@ final class TestCluster implements AutoCloseable {
     }
 
     RaftGroupMembers members(UUID group) {
-        return new RaftGroupMembers(group, nodes.stream().map(node -> node.peer).toList());
+        return new RaftGroupMembers(
+                group, nodes.stream().map(node -> node.peer).toList(), Optional.empty());
     }
 
     UUID createGroup() {

@@ -1,5 +1,7 @@
 package io.mirach.raft.ratis;
 
+import io.mirach.raft.LogSpace;
+import io.mirach.raft.RaftMemory;
 import io.mirach.raft.ReplicatedLog;
 import io.mirach.raft.ratis.LedgerStateMachine.Receipt;
 import io.netty.buffer.ByteBuf;
@@ -44,7 +46,9 @@ final class ThroughputProbe {
                                         config.maxQueuedBytes(),
                                         config.checkpointBytes(),
                                         config.logRetentionBytes(),
-                                        config.connections()),
+                                        config.connections(),
+                                        RaftMemory.OF_PROCESS,
+                                        LogSpace.UNLIMITED),
                         LedgerStateMachine::discarding)) {
             UUID group = cluster.createGroup();
             ReplicatedLog<Receipt> log = cluster.leader(group).log(group);

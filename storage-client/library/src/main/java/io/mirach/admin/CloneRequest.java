@@ -41,6 +41,19 @@ public record CloneRequest(
         pool.ifPresent(named -> Pool.checkName("pool", named));
     }
 
+    /** With its parent's labels and limits. */
+    public static CloneRequest of(
+            String name, Optional<String> snapshot, Optional<Long> sizeBytes) {
+        return new CloneRequest(
+                name,
+                snapshot,
+                sizeBytes,
+                Optional.empty(),
+                Optional.empty(),
+                false,
+                Optional.empty());
+    }
+
     /** In whichever pool its parent lies. */
     public CloneRequest(
             String name,

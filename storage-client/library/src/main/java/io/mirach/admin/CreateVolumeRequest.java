@@ -1,12 +1,16 @@
 package io.mirach.admin;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonPropertyOrder;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.mirach.model.HasDefault;
 import io.mirach.model.IoLimitsChange;
 import io.mirach.model.Pool;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
 import io.mirach.model.VolumeName;
+import io.mirach.model.VolumeOption;
+import io.mirach.model.VolumeOptions;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -15,29 +19,41 @@ import java.util.Optional;
  *
  * @param sizeBytes a multiple of 4 KiB
  * @param extentBytes 0, or left out, takes 4 MiB
- * @param strictReads whether the leader asks a majority before each read, instead of trusting its
- *     lease; may be left out
+ * @param options its plain settings
  * @param labels its project and tags; may be left out
  * @param limits on its requests and bytes per second, from level 4 on
  * @param pool where it lies for life, from level 4 on; else in the pool "default"
  */
+@JsonPropertyOrder({"name", "sizeBytes", "extentBytes", "options"})
 public record CreateVolumeRequest(
         String name,
         long sizeBytes,
         Integer extentBytes,
-        Boolean strictReads,
         @HasDefault VolumeLabels labels,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<IoLimitsChange> limits,
-        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> pool) {
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> pool,
+        @JsonUnwrapped @HasDefault VolumeOptions.Change options) {
     public CreateVolumeRequest {
+        options = VolumeOptions.DEFAULT.with(options).asChange();
         VolumeName.check(name);
         Volume.checkSize(sizeBytes);
         if (extentBytes == null || extentBytes == 0) {
             extentBytes = Volume.DEFAULT_EXTENT_BYTES;
         }
-        strictReads = Objects.requireNonNullElse(strictReads, false);
         labels = Objects.requireNonNullElse(labels, VolumeLabels.NONE);
         pool.ifPresent(named -> Pool.checkName("pool", named));
+    }
+
+    /** In the default pool and project, with default settings. */
+    public static CreateVolumeRequest of(String name, long sizeBytes, int extentBytes) {
+        return new CreateVolumeRequest(
+                name,
+                sizeBytes,
+                extentBytes,
+                VolumeLabels.NONE,
+                Optional.empty(),
+                Optional.empty(),
+                VolumeOptions.Change.NONE);
     }
 
     /** In the default pool. */
@@ -94,5 +110,29 @@ public record CreateVolumeRequest(
     /** Its reads trust the leader's lease; without labels. */
     public CreateVolumeRequest(String name, long sizeBytes, int extentBytes) {
         this(name, sizeBytes, extentBytes, false, VolumeLabels.NONE);
+    }
+
+    /** With no other option than strict reads. */
+    public CreateVolumeRequest(
+            String name,
+            long sizeBytes,
+            Integer extentBytes,
+            Boolean strictReads,
+            VolumeLabels labels,
+            Optional<IoLimitsChange> limits,
+            Optional<String> pool) {
+        this(
+                name,
+                sizeBytes,
+                extentBytes,
+                labels,
+                limits,
+                pool,
+                VolumeOptions.Change.NONE.withIfPresent(
+                        VolumeOption.STRICT_READS, Optional.ofNullable(strictReads)));
+    }
+
+    public Boolean strictReads() {
+        return options.find(VolumeOption.STRICT_READS).orElseThrow();
     }
 }

@@ -34,12 +34,7 @@ public record NodeInitRequest(
             List<UUID> dataDirIds,
             List<MetaMember> metaMembers,
             int level) {
-        this(
-                clusterId,
-                metaGroupId,
-                dataDirIds,
-                metaMembers,
-                level == 0 ? OptionalInt.empty() : OptionalInt.of(level));
+        this(clusterId, metaGroupId, dataDirIds, metaMembers, levelField(level));
     }
 
     /** For a cluster at level 0. */
@@ -56,5 +51,10 @@ public record NodeInitRequest(
             Objects.requireNonNull(raftAddress, "raftAddress");
             Objects.requireNonNull(nativeAddress, "nativeAddress");
         }
+    }
+
+    /** Level 0 is left out, since its releases do not know the field. */
+    public static OptionalInt levelField(int level) {
+        return level == 0 ? OptionalInt.empty() : OptionalInt.of(level);
     }
 }

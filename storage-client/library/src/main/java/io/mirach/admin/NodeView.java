@@ -2,6 +2,7 @@ package io.mirach.admin;
 
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
+import io.mirach.model.NodeDuty;
 import io.mirach.model.StorageNode;
 import java.util.List;
 import java.util.Map;
@@ -139,6 +140,7 @@ public record NodeView(
                 httpAddress,
                 zone,
                 rack,
-                labels);
+                labels,
+                NodeDuty.FULL);
     }
 }

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -123,83 +124,19 @@ public record StatusView(
     }
 
     public StatusView with(UpgradeView known) {
-        return new StatusView(
-                health,
-                reasons,
-                clusterId,
-                metaLeader,
-                mapVersion,
-                capacity,
-                nodes,
-                pgs,
-                volumes,
-                gateways,
-                attachments,
-                Optional.of(known),
-                security,
-                hosts,
-                backups,
-                levelling);
+        return edited(draft -> draft.upgrade = Optional.of(known));
     }
 
     public StatusView with(SecurityView known) {
-        return new StatusView(
-                health,
-                reasons,
-                clusterId,
-                metaLeader,
-                mapVersion,
-                capacity,
-                nodes,
-                pgs,
-                volumes,
-                gateways,
-                attachments,
-                upgrade,
-                Optional.of(known),
-                hosts,
-                backups,
-                levelling);
+        return edited(draft -> draft.security = Optional.of(known));
     }
 
     public StatusView with(LevellingView known) {
-        return new StatusView(
-                health,
-                reasons,
-                clusterId,
-                metaLeader,
-                mapVersion,
-                capacity,
-                nodes,
-                pgs,
-                volumes,
-                gateways,
-                attachments,
-                upgrade,
-                security,
-                hosts,
-                backups,
-                Optional.of(known));
+        return edited(draft -> draft.levelling = Optional.of(known));
     }
 
     public StatusView with(Backups known) {
-        return new StatusView(
-                health,
-                reasons,
-                clusterId,
-                metaLeader,
-                mapVersion,
-                capacity,
-                nodes,
-                pgs,
-                volumes,
-                gateways,
-                attachments,
-                upgrade,
-                security,
-                hosts,
-                Optional.of(known),
-                levelling);
+        return edited(draft -> draft.backups = Optional.of(known));
     }
 
     /**
@@ -276,9 +213,28 @@ public record StatusView(
                 Stream.concat(reasons.stream(), more.stream())
                         .sorted(Comparator.comparing(Reason::severity).reversed())
                         .toList();
+        return edited(
+                draft -> {
+                    draft.health = all.isEmpty() ? health : all.get(0).severity();
+                    draft.reasons = all;
+                });
+    }
+
+    private final class Draft {
+        private Health health = health();
+        private List<Reason> reasons = reasons();
+        private Optional<UpgradeView> upgrade = upgrade();
+        private Optional<SecurityView> security = security();
+        private Optional<Backups> backups = backups();
+        private Optional<LevellingView> levelling = levelling();
+    }
+
+    private StatusView edited(Consumer<Draft> change) {
+        Draft draft = new Draft();
+        change.accept(draft);
         return new StatusView(
-                all.isEmpty() ? health : all.get(0).severity(),
-                all,
+                draft.health,
+                draft.reasons,
                 clusterId,
                 metaLeader,
                 mapVersion,
@@ -288,10 +244,10 @@ public record StatusView(
                 volumes,
                 gateways,
                 attachments,
-                upgrade,
-                security,
+                draft.upgrade,
+                draft.security,
                 hosts,
-                backups,
-                levelling);
+                draft.backups,
+                draft.levelling);
     }
 }

@@ -1,29 +1,50 @@
 package io.mirach.admin;
 
+import com.fasterxml.jackson.annotation.JsonPropertyOrder;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.mirach.model.IoLimitsChange;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeOption;
+import io.mirach.model.VolumeOptions;
 import java.util.Objects;
 import java.util.Optional;
 
 /**
  * Settings of a volume to change; what is left out stays.
  *
- * @param strictReads whether the leader asks a majority before each read, instead of trusting its
- *     lease
+ * @param options its plain settings
  * @param limits on its requests and bytes per second
  * @param labels its project and tags
  */
+@JsonPropertyOrder({"options"})
 public record VolumeSettings(
-        Optional<Boolean> strictReads,
         Optional<IoLimitsChange> limits,
-        Optional<VolumeLabels.Change> labels) {
+        Optional<VolumeLabels.Change> labels,
+        @JsonUnwrapped VolumeOptions.Change options) {
     public VolumeSettings {
-        strictReads = Objects.requireNonNullElse(strictReads, Optional.empty());
+        Objects.requireNonNull(options, "options");
         limits = Objects.requireNonNullElse(limits, Optional.empty());
         labels = Objects.requireNonNullElse(labels, Optional.empty());
     }
 
     public VolumeSettings(Optional<Boolean> strictReads, Optional<IoLimitsChange> limits) {
         this(strictReads, limits, Optional.empty());
+    }
+
+    /** With no other option than strict reads. */
+    public VolumeSettings(
+            Optional<Boolean> strictReads,
+            Optional<IoLimitsChange> limits,
+            Optional<VolumeLabels.Change> labels) {
+        this(
+                limits,
+                labels,
+                VolumeOptions.Change.NONE.withIfPresent(
+                        VolumeOption.STRICT_READS,
+                        Objects.requireNonNullElse(strictReads, Optional.empty())));
+    }
+
+    public Optional<Boolean> strictReads() {
+        return options.find(VolumeOption.STRICT_READS);
     }
 }

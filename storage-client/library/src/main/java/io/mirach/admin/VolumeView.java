@@ -1,10 +1,13 @@
 package io.mirach.admin;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.mirach.model.IoLimits;
 import io.mirach.model.Pool;
 import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeOption;
+import io.mirach.model.VolumeOptions;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -17,8 +20,7 @@ import java.util.stream.Stream;
  * @param allocatedBytes bytes of blocks that are stored, before replication, as of a few seconds
  *     ago; empty while unknown
  * @param createdAtMs wall clock, milliseconds since 1970
- * @param strictReads whether the leader asks a majority before each read, instead of trusting its
- *     lease
+ * @param options its plain settings
  * @param placementGroups those that hold a part of it, ascending
  * @param attachments by ascending epoch
  * @param exports the orders to offer it, by gateway
@@ -41,7 +43,7 @@ public record VolumeView(
         OptionalLong allocatedBytes,
         Volume.State state,
         long createdAtMs,
-        boolean strictReads,
+        @JsonUnwrapped VolumeOptions options,
         List<Integer> placementGroups,
         List<AttachmentView> attachments,
         List<ExportView> exports,
@@ -55,6 +57,7 @@ public record VolumeView(
         String pool,
         Optional<String> revision) {
     public VolumeView {
+        Objects.requireNonNull(options, "options");
         Objects.requireNonNull(name, "name");
         Objects.requireNonNull(allocatedBytes, "allocatedBytes");
         Objects.requireNonNull(state, "state");
@@ -111,6 +114,55 @@ public record VolumeView(
                 List.of(),
                 Pool.DEFAULT,
                 Optional.empty());
+    }
+
+    /** With no other option than strict reads. */
+    public VolumeView(
+            long id,
+            String name,
+            long sizeBytes,
+            int extentBytes,
+            OptionalLong allocatedBytes,
+            Volume.State state,
+            long createdAtMs,
+            boolean strictReads,
+            List<Integer> placementGroups,
+            List<AttachmentView> attachments,
+            List<ExportView> exports,
+            int snapshots,
+            IoLimits limits,
+            Optional<Long> resizingToBytes,
+            VolumeLabels labels,
+            Optional<SnapshotSchedule> schedule,
+            Optional<ParentView> parent,
+            List<HostOrderView> hosts,
+            String pool,
+            Optional<String> revision) {
+        this(
+                id,
+                name,
+                sizeBytes,
+                extentBytes,
+                allocatedBytes,
+                state,
+                createdAtMs,
+                VolumeOptions.DEFAULT.with(VolumeOption.STRICT_READS, strictReads),
+                placementGroups,
+                attachments,
+                exports,
+                snapshots,
+                limits,
+                resizingToBytes,
+                labels,
+                schedule,
+                parent,
+                hosts,
+                pool,
+                revision);
+    }
+
+    public boolean strictReads() {
+        return options.get(VolumeOption.STRICT_READS);
     }
 
     /** That gateway's own attachment; of several, the newest. */

@@ -1,6 +1,7 @@
 package io.mirach.client;
 
 import io.mirach.client.transport.Pulse;
+import io.mirach.model.ClusterLevel;
 import io.mirach.protocol.cluster.RenewAttachments;
 import io.mirach.protocol.cluster.Renewal;
 import io.netty.util.concurrent.EventExecutor;
@@ -84,7 +85,8 @@ final class AttachmentRenewals {
                         lives.stream()
                                 .map(AttachmentLife::attachment)
                                 .map(a -> new RenewAttachments.Held(a.volume(), a.epoch()))
-                                .toList());
+                                .toList(),
+                        ClusterLevel.TOLD);
         meta.apply(request).whenComplete((renewal, failure) -> told(lives, renewal, failure));
     }
 

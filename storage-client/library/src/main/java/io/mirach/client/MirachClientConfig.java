@@ -6,6 +6,7 @@ import io.mirach.client.transport.TransportConfig;
 import io.mirach.tls.Credentials;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * How a host reaches its cluster.
@@ -82,54 +83,45 @@ public record MirachClientConfig(
     }
 
     public MirachClientConfig withRequestTimeout(Duration timeout) {
-        return new MirachClientConfig(
-                endpoints,
-                gateway,
-                host,
-                ownerSecret,
-                connectTimeout,
-                attachTimeout,
-                timeout,
-                maxBytesInFlight,
-                maxBytesQueued,
-                maxRequests,
-                threads,
-                transport,
-                routing);
+        return edited(draft -> draft.requestTimeout = timeout);
     }
 
     public MirachClientConfig withConnectTimeout(Duration timeout) {
-        return new MirachClientConfig(
-                endpoints,
-                gateway,
-                host,
-                ownerSecret,
-                timeout,
-                attachTimeout,
-                requestTimeout,
-                maxBytesInFlight,
-                maxBytesQueued,
-                maxRequests,
-                threads,
-                transport,
-                routing);
+        return edited(draft -> draft.connectTimeout = timeout);
     }
 
     /** With a token, the gateway's name says whose it is. */
     public MirachClientConfig with(Credentials credentials) {
+        return edited(
+                draft -> {
+                    draft.gateway = credentials.holder(gateway);
+                    draft.transport = transport.with(credentials);
+                });
+    }
+
+    private final class Draft {
+        private String gateway = gateway();
+        private Duration connectTimeout = connectTimeout();
+        private Duration requestTimeout = requestTimeout();
+        private TransportConfig transport = transport();
+    }
+
+    private MirachClientConfig edited(Consumer<Draft> change) {
+        Draft draft = new Draft();
+        change.accept(draft);
         return new MirachClientConfig(
                 endpoints,
-                credentials.holder(gateway),
+                draft.gateway,
                 host,
                 ownerSecret,
-                connectTimeout,
+                draft.connectTimeout,
                 attachTimeout,
-                requestTimeout,
+                draft.requestTimeout,
                 maxBytesInFlight,
                 maxBytesQueued,
                 maxRequests,
                 threads,
-                transport.with(credentials),
+                draft.transport,
                 routing);
     }
 

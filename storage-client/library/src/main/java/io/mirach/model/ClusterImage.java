@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.pcollections.TreePMap;
@@ -133,154 +134,79 @@ public record ClusterImage(
     }
 
     public ClusterImage at(long next) {
-        return new ClusterImage(
-                next,
-                clusterId,
-                metaGroupId,
-                metaReplicas,
-                nodes,
-                placementGroups,
-                volumes,
-                access,
-                gateways,
-                projects,
-                layout);
+        return edited(draft -> draft.version = next);
     }
 
     public ClusterImage withMeta(ReplicaSet next) {
-        return new ClusterImage(
-                version,
-                clusterId,
-                metaGroupId,
-                next,
-                nodes,
-                placementGroups,
-                volumes,
-                access,
-                gateways,
-                projects,
-                layout);
+        return edited(draft -> draft.metaReplicas = next);
     }
 
     public ClusterImage withNodes(Map<String, StorageNode> next) {
-        return new ClusterImage(
-                version,
-                clusterId,
-                metaGroupId,
-                metaReplicas,
-                NodeTable.of(next),
-                placementGroups,
-                volumes,
-                access,
-                gateways,
-                projects,
-                layout);
+        return edited(draft -> draft.nodes = NodeTable.of(next));
     }
 
     public ClusterImage with(GroupTable next) {
-        return new ClusterImage(
-                version,
-                clusterId,
-                metaGroupId,
-                metaReplicas,
-                nodes,
-                next,
-                volumes,
-                access,
-                gateways,
-                projects,
-                layout);
+        return edited(draft -> draft.placementGroups = next);
     }
 
     public ClusterImage with(VolumeTable next) {
-        return new ClusterImage(
-                version,
-                clusterId,
-                metaGroupId,
-                metaReplicas,
-                nodes,
-                placementGroups,
-                next,
-                access,
-                gateways,
-                projects,
-                layout);
+        return edited(draft -> draft.volumes = next);
     }
 
     public ClusterImage with(AccessTable next) {
-        return new ClusterImage(
-                version,
-                clusterId,
-                metaGroupId,
-                metaReplicas,
-                nodes,
-                placementGroups,
-                volumes,
-                next,
-                gateways,
-                projects,
-                layout);
+        return edited(draft -> draft.access = next);
     }
 
     public ClusterImage withGateways(Map<String, Gateway> next) {
-        return new ClusterImage(
-                version,
-                clusterId,
-                metaGroupId,
-                metaReplicas,
-                nodes,
-                placementGroups,
-                volumes,
-                access,
-                next,
-                projects,
-                layout);
+        return edited(draft -> draft.gateways = next);
     }
 
     public ClusterImage withProjects(Map<String, Project> next) {
-        return new ClusterImage(
-                version,
-                clusterId,
-                metaGroupId,
-                metaReplicas,
-                nodes,
-                placementGroups,
-                volumes,
-                access,
-                gateways,
-                next,
-                layout);
+        return edited(draft -> draft.projects = next);
     }
 
     public ClusterImage withLayout(Optional<Layout> next) {
-        return new ClusterImage(
-                version,
-                clusterId,
-                metaGroupId,
-                metaReplicas,
-                nodes,
-                placementGroups,
-                volumes,
-                access,
-                gateways,
-                projects,
-                next);
+        return edited(draft -> draft.layout = next);
     }
 
     /** What everyone needs: nodes, pools, placement groups and the meta group's members. */
     public ClusterImage topology() {
+        return edited(
+                draft -> {
+                    draft.volumes = VolumeTable.EMPTY;
+                    draft.access = AccessTable.EMPTY;
+                    draft.gateways = Map.of();
+                    draft.projects = Map.of();
+                });
+    }
+
+    private final class Draft {
+        private long version = version();
+        private ReplicaSet metaReplicas = metaReplicas();
+        private NodeTable nodes = nodes();
+        private GroupTable placementGroups = placementGroups();
+        private VolumeTable volumes = volumes();
+        private AccessTable access = access();
+        private Map<String, Gateway> gateways = gateways();
+        private Map<String, Project> projects = projects();
+        private Optional<Layout> layout = layout();
+    }
+
+    private ClusterImage edited(Consumer<Draft> change) {
+        Draft draft = new Draft();
+        change.accept(draft);
         return new ClusterImage(
-                version,
+                draft.version,
                 clusterId,
                 metaGroupId,
-                metaReplicas,
-                nodes,
-                placementGroups,
-                VolumeTable.EMPTY,
-                AccessTable.EMPTY,
-                Map.of(),
-                Map.of(),
-                layout);
+                draft.metaReplicas,
+                draft.nodes,
+                draft.placementGroups,
+                draft.volumes,
+                draft.access,
+                draft.gateways,
+                draft.projects,
+                draft.layout);
     }
 
     public boolean hasTopologyOf(ClusterImage other) {
@@ -314,7 +240,7 @@ public record ClusterImage(
     /** The project of that name; without a quota if none was set. */
     public Project project(String name) {
         Project known = projects.get(name);
-        return known == null ? new Project(name, Project.Quota.NONE) : known;
+        return known == null ? new Project(name, Project.Quota.NONE, Optional.empty()) : known;
     }
 
     /** The volume of that name: neither one that is being deleted nor one in the trash. */

@@ -44,6 +44,9 @@ public record ClusterLevel(int inForce, int required) {
     /** From this level on a cluster can have pools, and gain placement groups. */
     public static final int POOLS = 4;
 
+    /** From this level on one command changes any {@link VolumeOption}. */
+    public static final int VOLUME_OPTIONS = 5;
+
     /** As programs tell it in their messages. Those of level 0 tell nothing. */
     public static final OptionalInt TOLD = OptionalInt.of(NEWEST);
 

@@ -20,7 +20,12 @@ public record Lifecycle(
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Long> revisedIn) {
     /** As a new volume has it. */
     public static final Lifecycle NEW =
-            new Lifecycle(SizeOrder.NONE, Optional.empty(), VolumeLabels.NONE, Optional.empty());
+            new Lifecycle(
+                    SizeOrder.NONE,
+                    Optional.empty(),
+                    VolumeLabels.NONE,
+                    Optional.empty(),
+                    Optional.empty());
 
     public Lifecycle {
         size = size == null ? SizeOrder.NONE : size;

@@ -29,7 +29,7 @@ public record NodeDuty(
     }
 
     /** Takes its full share. */
-    public static final NodeDuty FULL = new NodeDuty(State.IN_SERVICE, 0);
+    public static final NodeDuty FULL = new NodeDuty(State.IN_SERVICE, 0, Optional.empty());
 
     public NodeDuty {
         Objects.requireNonNull(state, "state");

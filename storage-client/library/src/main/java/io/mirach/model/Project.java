@@ -30,7 +30,14 @@ public record Project(
             @JsonInclude(JsonInclude.Include.NON_ABSENT)
                     Optional<Map<String, Long>> maxBytesInPools) {
         public static final long UNLIMITED = -1;
-        public static final Quota NONE = new Quota(UNLIMITED, UNLIMITED, UNLIMITED);
+        public static final Quota NONE =
+                new Quota(
+                        UNLIMITED,
+                        UNLIMITED,
+                        UNLIMITED,
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty());
 
         public Quota {
             maxTrashBytes = maxTrashBytes.filter(max -> max != UNLIMITED);
@@ -117,7 +124,8 @@ public record Project(
                     Quota.UNLIMITED,
                     maxBytes.filter(max -> max >= 0)
                             .map(max -> 2 * Math.min(max, Long.MAX_VALUE / 2)),
-                    Optional.of(DEFAULT_LOCK_MS));
+                    Optional.of(DEFAULT_LOCK_MS),
+                    Optional.empty());
         }
 
         public Quota applyTo(Quota old) {

@@ -47,11 +47,11 @@ public record ReplicaSet(long version, List<Replica> replicas, Optional<ReplicaM
 
     /** The next version, with the move done. */
     public ReplicaSet moved() {
-        return new ReplicaSet(version + 1, target());
+        return new ReplicaSet(version + 1, target(), Optional.empty());
     }
 
     /** The next version, with the move given up. */
     public ReplicaSet settled() {
-        return new ReplicaSet(version + 1, replicas);
+        return new ReplicaSet(version + 1, replicas, Optional.empty());
     }
 }

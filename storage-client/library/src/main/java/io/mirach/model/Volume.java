@@ -1,5 +1,6 @@
 package io.mirach.model;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -16,7 +17,7 @@ import java.util.function.Consumer;
  * @param slots the placement group of each of the 64 slots
  * @param head the writable layer
  * @param createdAtMs wall clock, milliseconds since 1970
- * @param strictReads reads trust no clock: a leader asks a majority before it answers
+ * @param options its plain settings
  * @param snapshots the oldest first; what they rest on is told by {@link #tree}. With those that
  *     were deleted or given up, as long as their layers are needed.
  * @param sealing at most one snapshot is being taken at a time
@@ -34,7 +35,7 @@ public record Volume(
         LayerId head,
         State state,
         long createdAtMs,
-        boolean strictReads,
+        @JsonUnwrapped VolumeOptions options,
         List<Snapshot> snapshots,
         Optional<Sealing> sealing,
         IoLimits limits,
@@ -60,6 +61,7 @@ public record Volume(
     }
 
     public Volume {
+        Objects.requireNonNull(options, "options");
         Objects.requireNonNull(id, "id");
         Objects.requireNonNull(head, "head");
         Objects.requireNonNull(state, "state");
@@ -114,6 +116,45 @@ public record Volume(
                 Lifecycle.NEW);
     }
 
+    /** With no other option than strict reads. */
+    public Volume(
+            VolumeId id,
+            String name,
+            long sizeBytes,
+            int extentBytes,
+            List<PlacementGroupId> slots,
+            LayerId head,
+            State state,
+            long createdAtMs,
+            boolean strictReads,
+            List<Snapshot> snapshots,
+            Optional<Sealing> sealing,
+            IoLimits limits,
+            Optional<Base> headBase,
+            Optional<Origin> origin,
+            Lifecycle lifecycle) {
+        this(
+                id,
+                name,
+                sizeBytes,
+                extentBytes,
+                slots,
+                head,
+                state,
+                createdAtMs,
+                VolumeOptions.DEFAULT.with(VolumeOption.STRICT_READS, strictReads),
+                snapshots,
+                sealing,
+                limits,
+                headBase,
+                origin,
+                lifecycle);
+    }
+
+    public boolean strictReads() {
+        return options.get(VolumeOption.STRICT_READS);
+    }
+
     /** Names this volume as of its last change of users or rollback. No other volume has it. */
     public String revision() {
         return id.value() + "." + lifecycle.revisedIn().orElse(0L);
@@ -128,7 +169,11 @@ public record Volume(
     }
 
     public Volume withStrictReads(boolean next) {
-        return edited(draft -> draft.strictReads = next);
+        return withOptions(options.with(VolumeOption.STRICT_READS, next));
+    }
+
+    public Volume withOptions(VolumeOptions next) {
+        return edited(draft -> draft.options = next);
     }
 
     public Volume withLimits(IoLimits next) {
@@ -204,7 +249,7 @@ public record Volume(
         private long sizeBytes;
         private LayerId head;
         private State state;
-        private boolean strictReads;
+        private VolumeOptions options;
         private SnapshotTree tree;
         private Optional<Sealing> sealing;
         private IoLimits limits;
@@ -218,7 +263,7 @@ public record Volume(
         draft.sizeBytes = sizeBytes;
         draft.head = head;
         draft.state = state;
-        draft.strictReads = strictReads;
+        draft.options = options;
         draft.tree = tree();
         draft.sealing = sealing;
         draft.limits = limits;
@@ -234,7 +279,7 @@ public record Volume(
                 draft.head,
                 draft.state,
                 createdAtMs,
-                draft.strictReads,
+                draft.options,
                 draft.tree.snapshots(),
                 draft.sealing,
                 draft.limits,

@@ -61,7 +61,8 @@ public record VolumeAccess(
 
     /** Nobody uses the volume. */
     public static VolumeAccess none(VolumeId volume) {
-        return new VolumeAccess(volume, 0, true, List.of(), List.of(), Optional.empty(), List.of());
+        return new VolumeAccess(
+                volume, 0, true, List.of(), List.of(), Optional.empty(), List.of(), List.of());
     }
 
     /** Whether nothing needs to be remembered. */

@@ -32,8 +32,8 @@ public final class Verification {
     }
 
     private record PieceId(int region, long number, long attempt) {
-        PieceId(Region region, Piece piece) {
-            this(region.index(), piece.number(), piece.attempt());
+        static PieceId of(Region region, Piece piece) {
+            return new PieceId(region.index(), piece.number(), piece.attempt());
         }
     }
 
@@ -82,19 +82,18 @@ public final class Verification {
                                                                             index)));
                                     part.ifPresentOrElse(
                                             sound -> count(sound.ranges(), progress),
-                                            () -> bad.add(new PieceId(region, piece)));
+                                            () -> bad.add(PieceId.of(region, piece)));
                                     return part;
                                 }));
             }
             if (!PieceHashes.digest(pieces).equals(region.digest()) && bad.size() == badBefore) {
                 // Any of them may be the wrong one.
-                region.pieces().forEach(piece -> bad.add(new PieceId(region, piece)));
+                region.pieces().forEach(piece -> bad.add(PieceId.of(region, piece)));
             }
         }
         return bad.isEmpty()
                 ? Damage.NONE
-                : survey(
-                        kept, (backup, region, piece) -> !bad.contains(new PieceId(region, piece)));
+                : survey(kept, (backup, region, piece) -> !bad.contains(PieceId.of(region, piece)));
     }
 
     /**
@@ -151,7 +150,7 @@ public final class Verification {
             Map<PieceId, Boolean> verdicts = new HashMap<>();
             for (Region region : manifest.regions()) {
                 for (Piece piece : region.pieces()) {
-                    PieceId id = new PieceId(region, piece);
+                    PieceId id = PieceId.of(region, piece);
                     Boolean known = before.get(id);
                     boolean sound =
                             known != null ? known : check.isSound(manifest.backup(), region, piece);

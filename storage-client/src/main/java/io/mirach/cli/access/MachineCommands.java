@@ -48,7 +48,9 @@ final class MachineCommands {
                     List.of(),
                     List.of(),
                     OptionalLong.empty(),
-                    Optional.of(replace));
+                    Optional.of(replace),
+                    Optional.empty(),
+                    Optional.empty());
         }
 
         @Override

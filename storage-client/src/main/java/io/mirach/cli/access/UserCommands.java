@@ -73,6 +73,8 @@ final class UserCommands {
                     project.stream().toList(),
                     List.of(),
                     OptionalLong.of(TimeSpan.parse("--for", life).toMillis()),
+                    Optional.empty(),
+                    Optional.empty(),
                     Optional.empty());
         }
     }

@@ -292,7 +292,7 @@ final class StandbyCommands {
             for (StandbyView.Member member : standby.volumes()) {
                 clones.put(
                         member.volume(),
-                        new CloneRequest(
+                        CloneRequest.of(
                                 Arguments.name(prefix + member.volume()),
                                 Optional.of(held(member).snapshot()),
                                 Optional.empty()));

@@ -80,7 +80,7 @@ final class VolumeCloneCommand extends ChangeCommand {
     private CloneRequest body() {
         VolumeCommands.checkedName(name);
         try {
-            return new CloneRequest(
+            return CloneRequest.of(
                     name,
                     snapshot().map(SnapshotName::name),
                     size.map(text -> ByteSize.parse("--size", text)));

@@ -56,9 +56,6 @@ import picocli.CommandLine.Parameters;
         })
 public final class VolumeCommands {
     private static final Duration CREATE_LIMIT = Duration.ofSeconds(60);
-    static final String STRICT_READS =
-            "Ask a majority of the nodes before each read instead of trusting clocks: for nodes in"
-                    + " virtual machines that may be suspended. Reads become slower.";
 
     /** Refuses a name that no volume can have before anything is sent. */
     static String checkedName(String name) {
@@ -109,8 +106,7 @@ public final class VolumeCommands {
                 description = "Where it lies, for life. Default: the pool 'default'.")
         Optional<String> pool = Optional.empty();
 
-        @Option(names = "--strict-reads", description = STRICT_READS)
-        boolean strictReads;
+        @Mixin OptionFlags.OfCreate options = new OptionFlags.OfCreate();
 
         @Mixin LabelOptions labels = new LabelOptions();
 
@@ -143,10 +139,10 @@ public final class VolumeCommands {
                         name,
                         sizeBytes,
                         (int) extentBytes,
-                        strictReads,
                         wanted,
                         Optional.empty(),
-                        pool);
+                        pool,
+                        options.change());
             } catch (IllegalArgumentException e) {
                 throw new MirachException(ErrorCode.INVALID_ARGUMENT, e.getMessage(), e)
                         .withRemedy(

@@ -12,6 +12,7 @@ import io.mirach.cli.Wording;
 import io.mirach.model.IoLimits;
 import io.mirach.model.IoLimitsChange;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeOptions;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
@@ -77,11 +78,7 @@ final class VolumeSetCommand extends ChangeCommand {
                             + " 1s.")
     Optional<String> burst = Optional.empty();
 
-    @Option(
-            names = "--strict-reads",
-            paramLabel = "on|off",
-            description = VolumeCommands.STRICT_READS)
-    Optional<String> strictReads = Optional.empty();
+    @Mixin OptionFlags.OfSet options = new OptionFlags.OfSet();
 
     @Mixin LabelOptions labels = new LabelOptions();
 
@@ -104,7 +101,8 @@ final class VolumeSetCommand extends ChangeCommand {
             throw new MirachException(ErrorCode.INVALID_ARGUMENT, e.getMessage(), e)
                     .withRemedy("see 'mirach volume set --help'");
         }
-        if (limits.changesNothing() && labelling.changesNothing() && strictReads.isEmpty()) {
+        VolumeOptions.Change plain = options.change(name);
+        if (limits.changesNothing() && labelling.changesNothing() && plain.changesNothing()) {
             throw new MirachException(ErrorCode.INVALID_ARGUMENT, "no setting is named")
                     .withRemedy(
                             "name one, as in 'mirach volume set "
@@ -112,22 +110,9 @@ final class VolumeSetCommand extends ChangeCommand {
                                     + " --write-iops 1000'");
         }
         return new VolumeSettings(
-                strictReads.map(this::onOrOff),
                 Optional.of(limits).filter(l -> !l.changesNothing()),
-                Optional.of(labelling).filter(l -> !l.changesNothing()));
-    }
-
-    private boolean onOrOff(String text) {
-        if (!text.equals("on") && !text.equals("off")) {
-            throw new MirachException(
-                            ErrorCode.INVALID_ARGUMENT,
-                            "--strict-reads is on or off, not '" + text + "'")
-                    .withRemedy(
-                            "mirach volume set "
-                                    + VolumeCommands.checkedName(name)
-                                    + " --strict-reads=on");
-        }
-        return text.equals("on");
+                Optional.of(labelling).filter(l -> !l.changesNothing()),
+                plain);
     }
 
     private static Optional<Long> iops(String option, Optional<String> text) {
@@ -173,7 +158,7 @@ final class VolumeSetCommand extends ChangeCommand {
                 + name
                 + ": "
                 + told(
-                        change.strictReads().orElse(now.strictReads()),
+                        now.options().with(change.options()),
                         Wording.of(
                                 change.limits()
                                         .map(limits -> limits.applyTo(now.limits()))
@@ -190,15 +175,11 @@ final class VolumeSetCommand extends ChangeCommand {
                 "settings of volume "
                         + name
                         + ": "
-                        + told(
-                                changed.strictReads(),
-                                Wording.of(changed.limits()),
-                                changed.labels()));
+                        + told(changed.options(), Wording.of(changed.limits()), changed.labels()));
     }
 
-    private static String told(boolean strict, String limits, VolumeLabels labels) {
-        return "strict reads "
-                + (strict ? "on" : "off")
+    private static String told(VolumeOptions options, String limits, VolumeLabels labels) {
+        return String.join(", ", OptionFlags.worded(options, 0))
                 + ", limits "
                 + limits
                 + (labels.equals(VolumeLabels.NONE)

@@ -101,7 +101,7 @@ final class VolumeShowCommand extends ReadCommand<VolumeShowCommand.Shown> {
                                 .orElse("not known at the moment; see 'mirach status'"));
         out.println("extent size       " + ByteSize.format(v.extentBytes()));
         out.println("created           " + Wording.moment(v.createdAtMs()));
-        out.println("strict reads      " + (v.strictReads() ? "on" : "off"));
+        OptionFlags.worded(v.options(), 18).forEach(out::println);
         out.println("limits            " + Wording.of(v.limits()));
         out.println("snapshots         " + v.snapshots());
         v.parent()

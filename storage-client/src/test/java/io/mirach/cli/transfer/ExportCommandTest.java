@@ -6,6 +6,7 @@ import io.mirach.cli.CliClock;
 import io.mirach.cli.CliContext;
 import io.mirach.cli.MirachCli;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
@@ -33,7 +34,8 @@ class ExportCommandTest {
                                 Map.of("MIRACH_ENDPOINT", "127.0.0.1:1"),
                                 folder,
                                 terminal,
-                                CliClock.system()),
+                                CliClock.system(),
+                                InputStream.nullInputStream()),
                         List.of(new TransferCommands()));
         cli.setErr(new PrintWriter(err));
         List<String> all = new ArrayList<>(List.of("volume", "export"));

@@ -66,6 +66,7 @@ final class OwnRoutes {
                                         Optional.empty(),
                                         0,
                                         List.of(),
-                                        List.of()));
+                                        List.of(),
+                                        Optional.empty()));
     }
 }

@@ -35,11 +35,7 @@ final class BlockWriter {
      *
      * @param place where its data lies in the log, if the store shall refer to it
      */
-    private record Pending(ByteBuf data, int index, int crc, boolean damaged, DataPlace place) {
-        Pending(ByteBuf data, int index, int crc, boolean damaged) {
-            this(data, index, crc, damaged, DataPlace.NONE);
-        }
-    }
+    private record Pending(ByteBuf data, int index, int crc, boolean damaged, DataPlace place) {}
 
     private final UUID groupId;
     private final ChunkStore store;
@@ -133,7 +129,9 @@ final class BlockWriter {
             ByteBuf data = patchable();
             StoredBlock stored = store.readForPatch(from, block, data);
             boolean damaged = stored != StoredBlock.INTACT;
-            value = new Pending(data, 0, Checksum.of(data, 0, Block.BYTES), damaged);
+            value =
+                    new Pending(
+                            data, 0, Checksum.of(data, 0, Block.BYTES), damaged, DataPlace.NONE);
             if (damaged) {
                 String how = "found " + stored + " when it was copied from " + from + " to " + to;
                 // There too: what is left of it there must not be met by a compaction.
@@ -282,7 +280,11 @@ final class BlockWriter {
             VolumeState volume, long block, ByteBuf patched, boolean damaged, boolean keepZeroes) {
         int crc = Checksum.of(patched, 0, Block.BYTES);
         // A damaged block stays marked even when it reads as zeroes: what it was is unknown.
-        put(volume, block, new Pending(patched, 0, crc, damaged), keepZeroes || damaged);
+        put(
+                volume,
+                block,
+                new Pending(patched, 0, crc, damaged, DataPlace.NONE),
+                keepZeroes || damaged);
     }
 
     private void put(VolumeState volume, long block, Pending value, boolean keepZeroes) {

@@ -266,9 +266,11 @@ public final class ChunkCommandCodec {
                     new ChunkCommand.CopyParents(
                             new LayerId(in.readLong()), in.readLong(), in.readInt());
             case TAKE_DIGEST ->
-                    new ChunkCommand.TakeDigest(new DigestOrder(in.readLong(), List.of()));
+                    new ChunkCommand.TakeDigest(
+                            new DigestOrder(in.readLong(), List.of(), Optional.empty()));
             case TAKE_DIGEST_OF_SOME ->
-                    new ChunkCommand.TakeDigest(new DigestOrder(in.readLong(), readDataDirs(in)));
+                    new ChunkCommand.TakeDigest(
+                            new DigestOrder(in.readLong(), readDataDirs(in), Optional.empty()));
             case TAKE_DIGEST_OF_PIECE ->
                     new ChunkCommand.TakeDigest(
                             new DigestOrder(

@@ -17,11 +17,6 @@ public record DigestOrder(long id, List<UUID> only, Optional<DigestPiece> piece)
         only = List.copyOf(only);
     }
 
-    /** Of the whole state. */
-    public DigestOrder(long id, List<UUID> only) {
-        this(id, only, Optional.empty());
-    }
-
     /** Whether nobody waits for an earlier order once this one is given. */
     public boolean replaces(DigestOrder earlier) {
         return piece.map(DigestPiece::series).equals(earlier.piece.map(DigestPiece::series))

@@ -90,7 +90,10 @@ final class LayerChanges {
             remove(lower, upper.withParent(lower.parent()));
         } else {
             // What the upper one was, to whoever names it or rests on it, the lower one is now.
-            remove(upper, new LayerRecord(lower.layer(), upper.volume(), lower.parent(), true));
+            remove(
+                    upper,
+                    new LayerRecord(
+                            lower.layer(), upper.volume(), lower.parent(), true, Optional.empty()));
         }
         return ErrorCode.OK;
     }

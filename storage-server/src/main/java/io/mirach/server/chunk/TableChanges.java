@@ -57,7 +57,8 @@ final class TableChanges {
                         order.head(),
                         order.extentBytes(),
                         order.sizeBytes(),
-                        order.slotBits());
+                        order.slotBits(),
+                        0);
         Optional<LayerRecord> head = tables.layer(order.head());
         Optional<VolumeState> known = tables.volume(order.volume());
         if (known.isPresent()) {
@@ -79,7 +80,8 @@ final class TableChanges {
         if (parent.isEmpty() && order.parent().isPresent()) {
             return ErrorCode.UNKNOWN_LAYER;
         }
-        LayerRecord layer = new LayerRecord(order.head(), order.volume(), parent, false);
+        LayerRecord layer =
+                new LayerRecord(order.head(), order.volume(), parent, false, Optional.empty());
         batch.putVolume(volume);
         batch.putLayer(layer);
         tables = tables.with(volume, layer);
@@ -246,7 +248,9 @@ final class TableChanges {
     private void moveHead(VolumeRecord volume, LayerId newHead, LayerId below) {
         LayerRecord old = tables.layer(volume.head()).orElseThrow();
         LayerRecord sealed = old.seal();
-        LayerRecord head = new LayerRecord(newHead, volume.volume(), Optional.of(below), false);
+        LayerRecord head =
+                new LayerRecord(
+                        newHead, volume.volume(), Optional.of(below), false, Optional.empty());
         VolumeRecord moved = volume.withHead(newHead);
         batch.putLayer(sealed);
         batch.putLayer(head);

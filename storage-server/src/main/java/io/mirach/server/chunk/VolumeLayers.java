@@ -97,7 +97,8 @@ final class VolumeLayers {
                         parents[at] == NO_PARENT
                                 ? Optional.empty()
                                 : Optional.of(new LayerId(parents[at])),
-                        true);
+                        true,
+                        Optional.empty());
     }
 
     /**

@@ -381,7 +381,7 @@ public final class ClusterService {
         Gateway gateway =
                 meta.state().level().inForce() >= ClusterLevel.HOST_ORDERS
                         ? told
-                        : new Gateway(told.name(), told.host(), told.nbdUris());
+                        : new Gateway(told.name(), told.host(), told.nbdUris(), List.of());
         new AttachRights(caller, Opcode.REGISTER_GATEWAY, refusals).requireHolder(gateway.name());
         requireName("gateway", gateway.name());
         requireLeader();

@@ -54,18 +54,6 @@ public record ReplicaDigest(
         Objects.requireNonNull(nextExtent, "nextExtent");
     }
 
-    /** One that names no next piece. */
-    public ReplicaDigest(
-            State state,
-            long index,
-            String sha256,
-            long doneBlocks,
-            long totalBlocks,
-            long bytes,
-            String detail) {
-        this(state, index, sha256, doneBlocks, totalBlocks, bytes, detail, OptionalLong.empty());
-    }
-
     /** The same without its damage. */
     public ReplicaDigest asDone() {
         return new ReplicaDigest(

@@ -108,10 +108,6 @@ public record StoredBytes(List<OfGroup> groups, Optional<VolumeId> next) {
         groups = List.copyOf(groups);
     }
 
-    public StoredBytes(List<OfGroup> groups) {
-        this(groups, Optional.empty());
-    }
-
     /** With the pages that follow. A group that one of them lacks was not counted. */
     StoredBytes followedBy(StoredBytes rest) {
         List<OfGroup> both = new ArrayList<>();
@@ -128,6 +124,6 @@ public record StoredBytes(List<OfGroup> groups, Optional<VolumeId> next) {
                                                                     more.volumes().stream())
                                                             .toList())));
         }
-        return new StoredBytes(both);
+        return new StoredBytes(both, Optional.empty());
     }
 }

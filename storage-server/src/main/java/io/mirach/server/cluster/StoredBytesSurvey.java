@@ -139,7 +139,8 @@ public final class StoredBytesSurvey {
                                         answers.stream()
                                                 .flatMap(a -> Scheduler.join(a).stream())
                                                 .flatMap(a -> a.groups().stream())
-                                                .toList()));
+                                                .toList(),
+                                        Optional.empty()));
     }
 
     /** The node that is to count a group. */

@@ -54,7 +54,14 @@ final class DigestJob {
         this.damageListener = damageListener;
         this.answer =
                 new ReplicaDigest(
-                        ReplicaDigest.State.RUNNING, state.position().index(), "", 0, 0, 0, "");
+                        ReplicaDigest.State.RUNNING,
+                        state.position().index(),
+                        "",
+                        0,
+                        0,
+                        0,
+                        "",
+                        OptionalLong.empty());
     }
 
     synchronized ReplicaDigest answer() {
@@ -99,7 +106,8 @@ final class DigestJob {
                             answer.doneBlocks(),
                             answer.totalBlocks(),
                             answer.bytes(),
-                            because);
+                            because,
+                            OptionalLong.empty());
         }
     }
 

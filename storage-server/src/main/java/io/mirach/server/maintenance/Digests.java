@@ -126,7 +126,15 @@ public final class Digests implements AutoCloseable {
                     ErrorCode.NO_SUCH_PLACEMENT_GROUP,
                     "group " + query.raftGroupId() + " is not here");
         }
-        return new ReplicaDigest(ReplicaDigest.State.UNKNOWN, applied.getAsLong(), "", 0, 0, 0, "");
+        return new ReplicaDigest(
+                ReplicaDigest.State.UNKNOWN,
+                applied.getAsLong(),
+                "",
+                0,
+                0,
+                0,
+                "",
+                OptionalLong.empty());
     }
 
     /** The jobs of one data dir. It has a thread only while one of them runs. */

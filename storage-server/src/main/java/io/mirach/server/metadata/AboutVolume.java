@@ -13,9 +13,6 @@ import java.util.Optional;
  */
 public record AboutVolume(VolumeId volume, MetaCommand change, Optional<String> revision)
         implements MetaCommand {
-    public AboutVolume(VolumeId volume, MetaCommand change) {
-        this(volume, change, Optional.empty());
-    }
 
     @Override
     public int level() {

@@ -2,18 +2,21 @@ package io.mirach.server.metadata;
 
 import io.mirach.model.Base;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.IoLimits;
 import io.mirach.model.LayerId;
 import io.mirach.model.Lifecycle;
 import io.mirach.model.Origin;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Project;
+import io.mirach.model.Protection;
 import io.mirach.model.SizeOrder;
 import io.mirach.model.Slot;
 import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotTree;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeOptions;
 import io.mirach.protocol.ErrorCode;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -119,7 +122,14 @@ final class Adoption {
                         slots(),
                         new LayerId(Collections.min(held.restsOn().keySet())),
                         Volume.State.CREATING,
-                        recovery.atMs())
+                        recovery.atMs(),
+                        VolumeOptions.DEFAULT,
+                        List.of(),
+                        Optional.empty(),
+                        IoLimits.NONE,
+                        Optional.empty(),
+                        Optional.empty(),
+                        Lifecycle.NEW)
                 .withOrigin(heldOrigin())
                 .with(Lifecycle.NEW.with(new VolumeLabels(FOUND + generation, Map.of())))
                 .revised(generation);
@@ -231,7 +241,13 @@ final class Adoption {
                                 volume.head(),
                                 sizeBytes,
                                 Snapshot.State.READY,
-                                recovery.atMs())
+                                recovery.atMs(),
+                                Optional.empty(),
+                                Protection.NONE,
+                                false,
+                                Optional.empty(),
+                                Optional.empty(),
+                                Optional.empty())
                         .on(volume.headBase()));
         SnapshotTree tree =
                 new SnapshotTree(snapshots, Optional.empty())

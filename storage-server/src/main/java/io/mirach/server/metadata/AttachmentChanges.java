@@ -86,7 +86,8 @@ final class AttachmentChanges {
                         command.ownerProofSha256(),
                         Attachment.State.PENDING,
                         command.grantedAtMs(),
-                        "");
+                        "",
+                        Optional.empty());
         return granted(state, image, after, pending);
     }
 

@@ -2,12 +2,12 @@ package io.mirach.server.metadata;
 
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
-import io.mirach.model.Volume;
 import io.mirach.model.trust.AuditEvent;
 import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.server.metadata.audit.AuditLog;
+import io.mirach.server.metadata.audit.ChangedVolumes;
 import java.util.List;
-import java.util.stream.Collectors;
 
 /** What writes the audit log. */
 public sealed interface AuditCommand extends MetaCommand {
@@ -40,53 +40,17 @@ public sealed interface AuditCommand extends MetaCommand {
         public MetaTransition apply(MetaState state, ClusterImage image) {
             MetaTransition done = change.apply(state, image);
             ClusterImage after = done.next().image().orElseThrow();
-            List<Volume> changed =
-                    after.volumesChangedSince(image).stream()
-                            .flatMap(
-                                    id ->
-                                            image
-                                                    .volumes()
-                                                    .find(id)
-                                                    .or(() -> after.volumes().find(id))
-                                                    .stream())
-                            .toList();
-            if (event.role().isTenant()
-                    && changed.stream().anyMatch(volume -> leavesProject(volume, image, after))) {
+            ChangedVolumes changed = new ChangedVolumes(event, image, after);
+            if (changed.leaveTenantsProject()) {
                 done =
                         MetaTransition.refuse(
                                 state,
                                 ErrorCode.FORBIDDEN,
                                 event.actor() + " is confined to project " + event.project());
             }
-            AuditEvent ended =
-                    event.ended(
-                            changed.stream().map(Volume::name).collect(Collectors.joining(",")),
-                            changed.isEmpty() || event.role().isTenant()
-                                    ? event.project()
-                                    : onlyProject(changed),
-                            done.reply().code().name());
+            AuditEvent ended = changed.ended(done.reply().code());
             return new MetaTransition(
                     done.next().with(done.next().audit().with(ended, kept)), done.reply());
-        }
-
-        /**
-         * A tenant names only its own volumes. This keeps it from making or moving one elsewhere.
-         */
-        private boolean leavesProject(Volume volume, ClusterImage before, ClusterImage after) {
-            String expected =
-                    before.volumes().containsKey(volume.id()) ? volume.project() : event.project();
-            return after.volumes()
-                    .find(volume.id())
-                    .filter(now -> !now.project().equals(expected))
-                    .isPresent();
-        }
-
-        /**
-         * A project's administrator reads its records, and must not find other projects' volumes.
-         */
-        private static String onlyProject(List<Volume> volumes) {
-            List<String> projects = volumes.stream().map(Volume::project).distinct().toList();
-            return projects.size() == 1 ? projects.get(0) : "";
         }
     }
 
@@ -111,7 +75,7 @@ public sealed interface AuditCommand extends MetaCommand {
 
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
-            return MetaTransition.unchanged(AuditEvents.append(state, events, kept));
+            return MetaTransition.unchanged(state.audited(events, kept));
         }
     }
 

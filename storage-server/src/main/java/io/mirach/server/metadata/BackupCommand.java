@@ -2,6 +2,7 @@ package io.mirach.server.metadata;
 
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
+import io.mirach.model.VolumeOptions;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.metadata.backup.BackupChange;
 
@@ -9,7 +10,10 @@ import io.mirach.server.metadata.backup.BackupChange;
 public record BackupCommand(BackupChange change) implements MetaCommand {
     @Override
     public int level() {
-        return ClusterLevel.BACKUPS;
+        // A backup may come from a cluster of a higher level.
+        return CommandParts.of(this, VolumeOptions.class).stream()
+                .mapToInt(VolumeOptions::level)
+                .reduce(ClusterLevel.BACKUPS, Math::max);
     }
 
     @Override

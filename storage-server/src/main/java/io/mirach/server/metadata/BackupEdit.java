@@ -85,8 +85,9 @@ final class BackupEdit extends Edit {
                                         Volume.DEFAULT_EXTENT_BYTES,
                                         slots,
                                         atMs,
-                                        volume.strictReads(),
-                                        volume.labels())
+                                        volume.options(),
+                                        volume.labels(),
+                                        Optional.empty())
                                 .apply(state, image())));
     }
 
@@ -125,7 +126,8 @@ final class BackupEdit extends Edit {
                         ? SnapshotChanges.create(
                                 state,
                                 image(),
-                                new SnapshotCommand.CreateSnapshot(volumes.get(0), name, atMs))
+                                new SnapshotCommand.CreateSnapshot(
+                                        volumes.get(0), name, atMs, false))
                         : SnapshotChanges.createSet(
                                 state,
                                 image(),

@@ -4,10 +4,14 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.trust.AuditEvent;
 import io.mirach.model.trust.Caller;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.server.metadata.audit.AuditEvents;
+import io.mirach.server.metadata.audit.AuditLog;
+import java.util.List;
 
 /**
  * A change that somebody ordered. One entry checks the caller's {@link Rights}, makes the change
- * and appends its audit records.
+ * and appends its audit records. A success that changed nothing gets no record.
  *
  * @param event without target and outcome
  * @param kept see {@link AuditLog#KEPT}
@@ -31,8 +35,12 @@ public record CheckedOrder(Caller caller, AuditEvent event, int kept, MetaComman
     public MetaTransition apply(MetaState state, ClusterImage image) {
         MetaTransition done =
                 BackupEdit.held(change, state, Rights.apply(caller, change, state, image));
-        return new MetaTransition(
-                AuditEvents.append(done.next(), AuditEvents.of(event, state, done), kept),
-                done.reply());
+        ErrorCode outcome = done.reply().code();
+        if (outcome == ErrorCode.OK && done.next().equals(state)) {
+            return done;
+        }
+        List<AuditEvent> events =
+                AuditEvents.of(event, image, done.next().image().orElseThrow(), outcome);
+        return new MetaTransition(done.next().audited(events, kept), done.reply());
     }
 }

@@ -111,7 +111,7 @@ final class CloneChanges {
                             new LayerId(counters.nextLayer()),
                             Volume.State.CREATING,
                             command.createdAtMs(),
-                            parent.strictReads(),
+                            parent.options(),
                             List.of(),
                             Optional.empty(),
                             // A clone is no way around its parent's.

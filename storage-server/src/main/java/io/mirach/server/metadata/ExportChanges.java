@@ -138,7 +138,13 @@ final class ExportChanges {
         long number = counters.nextAdmission();
         Export asked = command.export();
         Export export =
-                new Export(asked.volume(), asked.gateway(), asked.mode(), number, asked.audience());
+                new Export(
+                        asked.volume(),
+                        asked.gateway(),
+                        asked.mode(),
+                        number,
+                        asked.audience(),
+                        Optional.empty());
         VolumeAccess after = cleared.withExport(export);
         if (command.migrationWindowMs() > 0) {
             after = Migrations.begun(after, number, export.gateway(), command.migrationWindowMs());

@@ -9,6 +9,7 @@ import io.mirach.model.trust.Caller;
 import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Trust;
+import io.mirach.server.metadata.trust.Security;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -97,7 +97,9 @@ public sealed interface LayoutCommand extends MetaCommand {
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return image.metaReplicas().version() == version && areInMap(image, replicas)
                     ? MetaTransition.to(
-                            state, ImageEdit.putMeta(image, new ReplicaSet(version + 1, replicas)))
+                            state,
+                            ImageEdit.putMeta(
+                                    image, new ReplicaSet(version + 1, replicas, Optional.empty())))
                     : outdated(state);
         }
     }

@@ -1,16 +1,21 @@
 package io.mirach.server.metadata;
 
+import io.mirach.model.AccessTable;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Gateway;
+import io.mirach.model.GroupTable;
 import io.mirach.model.Layout;
+import io.mirach.model.NodeTable;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Pool;
 import io.mirach.model.StorageNode;
+import io.mirach.model.VolumeTable;
 import io.mirach.model.trust.Role;
 import io.mirach.protocol.ErrorCode;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 
 /** The first map, and what comes to be by its order. Pure. */
 final class MembershipChanges {
@@ -42,11 +47,13 @@ final class MembershipChanges {
                                 form.clusterId(),
                                 form.metaGroupId(),
                                 form.metaReplicas(),
-                                nodes,
-                                groups,
+                                NodeTable.of(nodes),
+                                GroupTable.of(groups),
+                                VolumeTable.EMPTY,
+                                AccessTable.EMPTY,
                                 Map.of(),
                                 Map.of(),
-                                Map.of())
+                                Optional.empty())
                         .withLayout(form.pool().map(Layout::of)));
     }
 

@@ -37,6 +37,7 @@ import io.mirach.model.ClusterImage;
     @JsonSubTypes.Type(value = GroupCommand.NoteProof.class, name = "note-proof"),
     @JsonSubTypes.Type(value = VolumeCommand.CreateVolume.class, name = "create-volume"),
     @JsonSubTypes.Type(value = VolumeCommand.SetStrictReads.class, name = "set-strict-reads"),
+    @JsonSubTypes.Type(value = VolumeCommand.SetOptions.class, name = "set-volume-options"),
     @JsonSubTypes.Type(value = VolumeCommand.SetIoLimits.class, name = "set-io-limits"),
     @JsonSubTypes.Type(value = VolumeCommand.SetLabels.class, name = "set-labels"),
     @JsonSubTypes.Type(value = VolumeCommand.SetSchedule.class, name = "set-schedule"),

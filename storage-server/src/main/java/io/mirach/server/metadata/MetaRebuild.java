@@ -12,7 +12,10 @@ import io.mirach.model.VolumeAccess;
 import io.mirach.model.trust.AuditEvent;
 import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Trust;
+import io.mirach.server.metadata.audit.AuditLog;
 import io.mirach.server.metadata.backup.Holds;
+import io.mirach.server.metadata.trust.Authority;
+import io.mirach.server.metadata.trust.Security;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -89,10 +92,8 @@ public record MetaRebuild(
                                                         withKnownProjects(told, Map.of()))))
                 .map(
                         known ->
-                                AuditEvents.append(
-                                        next.with(secured(known, floor)),
-                                        List.of(order),
-                                        AuditLog.KEPT))
+                                next.with(secured(known, floor))
+                                        .audited(List.of(order), AuditLog.KEPT))
                 .orElse(next);
     }
 
@@ -116,7 +117,7 @@ public record MetaRebuild(
                 own.version(),
                 own.clusterId(),
                 metaGroupId,
-                new ReplicaSet(floor, members(newest.metaReplicas())),
+                new ReplicaSet(floor, members(newest.metaReplicas()), Optional.empty()),
                 newest.nodes(),
                 groups,
                 own.volumes(),

@@ -4,10 +4,13 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.mirach.model.AccessTable;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.Gateway;
+import io.mirach.model.GroupTable;
 import io.mirach.model.Layout;
+import io.mirach.model.NodeTable;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Project;
@@ -248,11 +251,13 @@ final class MetaRecords {
                 image.clusterId(),
                 image.metaGroupId(),
                 image.metaReplicas(),
+                NodeTable.of(Map.of()),
+                GroupTable.of(Map.of()),
+                VolumeTable.EMPTY,
+                AccessTable.EMPTY,
                 Map.of(),
                 Map.of(),
-                Map.of(),
-                Map.of(),
-                Map.of());
+                Optional.empty());
     }
 
     /** Reads what is stored; IllegalStateException if this build cannot read it. */
@@ -358,17 +363,17 @@ final class MetaRecords {
                             .map(
                                     clusterId ->
                                             new ClusterImage(
-                                                            head.version(),
-                                                            clusterId,
-                                                            head.metaGroupId().orElseThrow(),
-                                                            head.metaReplicas().orElseThrow(),
-                                                            nodes,
-                                                            groups,
-                                                            volumes,
-                                                            access,
-                                                            gateways)
-                                                    .withProjects(projects)
-                                                    .withLayout(layout));
+                                                    head.version(),
+                                                    clusterId,
+                                                    head.metaGroupId().orElseThrow(),
+                                                    head.metaReplicas().orElseThrow(),
+                                                    NodeTable.of(nodes),
+                                                    GroupTable.of(groups),
+                                                    VolumeTable.of(volumes),
+                                                    AccessTable.of(access),
+                                                    gateways,
+                                                    projects,
+                                                    layout));
             ClusterLevel level =
                     heads.containsKey(LEVEL)
                             ? read(heads.get(LEVEL), ClusterLevel.class)

@@ -2,10 +2,15 @@ package io.mirach.server.metadata;
 
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
+import io.mirach.model.trust.AuditEvent;
 import io.mirach.model.trust.Role;
+import io.mirach.server.metadata.audit.AuditEvents;
+import io.mirach.server.metadata.audit.AuditLog;
 import io.mirach.server.metadata.backup.Backups;
+import io.mirach.server.metadata.trust.Security;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -56,29 +61,20 @@ public record MetaState(
     }
 
     public static final MetaState EMPTY =
-            new MetaState(Optional.empty(), Counters.FIRST, ClusterLevel.FIRST, Map.of());
+            new MetaState(
+                    Optional.empty(),
+                    Counters.FIRST,
+                    ClusterLevel.FIRST,
+                    Map.of(),
+                    Optional.empty(),
+                    AuditLog.EMPTY,
+                    Optional.empty(),
+                    Backups.NONE);
 
     public MetaState {
         Objects.requireNonNull(image, "image");
         Objects.requireNonNull(counters, "counters");
         Objects.requireNonNull(level, "level");
-    }
-
-    /** Of a cluster that was never secured. */
-    public MetaState(
-            Optional<ClusterImage> image,
-            Counters counters,
-            ClusterLevel level,
-            Map<String, Receipt> receipts) {
-        this(
-                image,
-                counters,
-                level,
-                receipts,
-                Optional.empty(),
-                AuditLog.EMPTY,
-                Optional.empty(),
-                Backups.NONE);
     }
 
     MetaState with(MetaRecovery next) {
@@ -97,6 +93,10 @@ public record MetaState(
 
     MetaState with(AuditLog next) {
         return new MetaState(image, counters, level, receipts, security, next, recovery, backups);
+    }
+
+    MetaState audited(List<AuditEvent> events, int kept) {
+        return with(AuditEvents.append(audit, image.orElseThrow(), events, kept));
     }
 
     /** A node or gateway that leaves the map loses its key. */

@@ -7,6 +7,7 @@ import io.mirach.model.StorageNode;
 import io.mirach.model.trust.Role;
 import io.mirach.protocol.ErrorCode;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 
 /** Changes of nodes. Pure. */
@@ -56,7 +57,8 @@ final class NodeChanges {
     static MetaTransition add(MetaState state, ClusterImage image, NodeCommand.AddNode add) {
         String name = add.node().name();
         StorageNode known = image.nodes().get(name);
-        StorageNode joining = add.node().with(new NodeDuty(NodeDuty.State.JOINING, 0));
+        StorageNode joining =
+                add.node().with(new NodeDuty(NodeDuty.State.JOINING, 0, Optional.empty()));
         if (known != null && known.equals(joining)) {
             return MetaTransition.unchanged(state);
         }

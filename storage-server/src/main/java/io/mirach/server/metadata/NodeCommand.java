@@ -25,7 +25,7 @@ public sealed interface NodeCommand extends MetaCommand {
             return new PlacementGroup(
                     new PlacementGroupId(number),
                     raftGroupId,
-                    new ReplicaSet(1, replicas),
+                    new ReplicaSet(1, replicas, Optional.empty()),
                     preferredLeader,
                     PlacementGroup.State.CREATING,
                     ScrubTimes.NEVER,
@@ -48,15 +48,6 @@ public sealed interface NodeCommand extends MetaCommand {
             List<NewGroup> placementGroups,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Pool> pool)
             implements NodeCommand {
-        /** Below level 4. */
-        public FormCluster(
-                UUID clusterId,
-                UUID metaGroupId,
-                ReplicaSet metaReplicas,
-                List<StorageNode> nodes,
-                List<NewGroup> placementGroups) {
-            this(clusterId, metaGroupId, metaReplicas, nodes, placementGroups, Optional.empty());
-        }
 
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {

@@ -2,6 +2,10 @@ package io.mirach.server.metadata;
 
 import io.mirach.model.trust.AuditRecord;
 import io.mirach.model.trust.Trust;
+import io.mirach.server.metadata.audit.AuditLog;
+import io.mirach.server.metadata.trust.Authority;
+import io.mirach.server.metadata.trust.Invitation;
+import io.mirach.server.metadata.trust.Security;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;

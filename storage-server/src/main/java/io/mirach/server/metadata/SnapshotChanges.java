@@ -172,6 +172,7 @@ final class SnapshotChanges {
                 Protection.NONE,
                 false,
                 Optional.empty(),
+                Optional.empty(),
                 Optional.empty());
     }
 

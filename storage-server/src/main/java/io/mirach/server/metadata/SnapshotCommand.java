@@ -22,11 +22,6 @@ public sealed interface SnapshotCommand extends MetaCommand {
             scheduled = scheduled != null && scheduled;
         }
 
-        /** By a user. */
-        public CreateSnapshot(VolumeId volume, String name, long createdAtMs) {
-            this(volume, name, createdAtMs, false);
-        }
-
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return ProjectChanges.withinQuota(state, SnapshotChanges.create(state, image, this));

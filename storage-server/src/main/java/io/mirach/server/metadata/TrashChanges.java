@@ -28,7 +28,7 @@ final class TrashChanges {
         if (refusal.isPresent()) {
             return refusal.get();
         }
-        Trashed trashed = new Trashed(command.atMs(), command.atMs() + command.keepMs());
+        Trashed trashed = new Trashed(command.atMs(), command.atMs() + command.keepMs(), false);
         return put(state, image, volume.with(volume.lifecycle().with(Optional.of(trashed))));
     }
 

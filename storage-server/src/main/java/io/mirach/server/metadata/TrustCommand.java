@@ -7,7 +7,11 @@ import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Trust;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.server.metadata.trust.Authority;
+import io.mirach.server.metadata.trust.Invitation;
+import io.mirach.server.metadata.trust.Security;
 import java.util.List;
+import java.util.Optional;
 
 /** Changes of who has access. The map's version stays as it is. */
 public sealed interface TrustCommand extends MetaCommand {
@@ -129,7 +133,18 @@ public sealed interface TrustCommand extends MetaCommand {
         @Override
         public Security change(Security before) {
             return before.grant(
-                    digest, new Grant(Role.CLIENT, name, List.of(), List.of(), 0), replace, nowMs);
+                    digest,
+                    new Grant(
+                            Role.CLIENT,
+                            name,
+                            List.of(),
+                            List.of(),
+                            0,
+                            Optional.empty(),
+                            Optional.empty(),
+                            Optional.empty()),
+                    replace,
+                    nowMs);
         }
     }
 

@@ -48,7 +48,7 @@ final class VolumeChanges {
                             new LayerId(counters.nextLayer()),
                             Volume.State.CREATING,
                             command.createdAtMs(),
-                            command.strictReads(),
+                            command.options(),
                             List.of(),
                             Optional.empty(),
                             command.limits()

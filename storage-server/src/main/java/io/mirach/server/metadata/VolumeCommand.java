@@ -1,6 +1,7 @@
 package io.mirach.server.metadata;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.IoLimitsChange;
@@ -11,6 +12,8 @@ import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeOption;
+import io.mirach.model.VolumeOptions;
 import java.util.List;
 import java.util.Optional;
 
@@ -23,7 +26,7 @@ public sealed interface VolumeCommand extends MetaCommand {
             int extentBytes,
             List<PlacementGroupId> slots,
             long createdAtMs,
-            boolean strictReads,
+            @JsonUnwrapped VolumeOptions options,
             VolumeLabels labels,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<IoLimitsChange> limits)
             implements VolumeCommand {
@@ -32,40 +35,9 @@ public sealed interface VolumeCommand extends MetaCommand {
             labels = labels == null ? VolumeLabels.NONE : labels;
         }
 
-        /** Without limits. */
-        public CreateVolume(
-                String name,
-                long sizeBytes,
-                int extentBytes,
-                List<PlacementGroupId> slots,
-                long createdAtMs,
-                boolean strictReads,
-                VolumeLabels labels) {
-            this(
-                    name,
-                    sizeBytes,
-                    extentBytes,
-                    slots,
-                    createdAtMs,
-                    strictReads,
-                    labels,
-                    Optional.empty());
-        }
-
-        /** Without labels. */
-        public CreateVolume(
-                String name,
-                long sizeBytes,
-                int extentBytes,
-                List<PlacementGroupId> slots,
-                long createdAtMs,
-                boolean strictReads) {
-            this(name, sizeBytes, extentBytes, slots, createdAtMs, strictReads, VolumeLabels.NONE);
-        }
-
         @Override
         public int level() {
-            return limits.isPresent() ? ClusterLevel.PLATFORMS : 0;
+            return Math.max(options.level(), limits.isPresent() ? ClusterLevel.PLATFORMS : 0);
         }
 
         @Override
@@ -74,7 +46,31 @@ public sealed interface VolumeCommand extends MetaCommand {
         }
     }
 
-    /** See {@link io.mirach.model.Volume#strictReads}. */
+    /** Changes some of a volume's plain settings. */
+    record SetOptions(VolumeId volume, VolumeOptions.Change change) implements VolumeCommand {
+        /** The command to log at that level: an older one, if it is needed and says the same. */
+        public VolumeCommand at(ClusterLevel level) {
+            if (level.inForce() >= level() || change.level() > 0) {
+                return this;
+            }
+            return change.find(VolumeOption.STRICT_READS)
+                    .<VolumeCommand>map(strict -> new SetStrictReads(volume, strict))
+                    .orElse(this);
+        }
+
+        @Override
+        public int level() {
+            return Math.max(ClusterLevel.VOLUME_OPTIONS, change.level());
+        }
+
+        @Override
+        public MetaTransition apply(MetaState state, ClusterImage image) {
+            return VolumeChanges.change(
+                    state, image, volume, v -> v.withOptions(v.options().with(change)));
+        }
+    }
+
+    /** Logged in place of {@link SetOptions} below level 5. */
     record SetStrictReads(VolumeId volume, boolean strictReads) implements VolumeCommand {
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
@@ -300,16 +296,6 @@ public sealed interface VolumeCommand extends MetaCommand {
             long createdAtMs,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<CloneSettings> settings)
             implements VolumeCommand {
-        /** With its parent's settings. */
-        public CloneVolume(
-                VolumeId parent,
-                long snapshot,
-                boolean dropSnapshot,
-                String name,
-                long sizeBytes,
-                long createdAtMs) {
-            this(parent, snapshot, dropSnapshot, name, sizeBytes, createdAtMs, Optional.empty());
-        }
 
         @Override
         public int level() {
@@ -337,15 +323,6 @@ public sealed interface VolumeCommand extends MetaCommand {
             long createdAtMs,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<CloneSettings> settings)
             implements VolumeCommand {
-        /** With its parent's settings. */
-        public CloneHead(
-                VolumeId parent,
-                Optional<Recent> recent,
-                String name,
-                Optional<Long> sizeBytes,
-                long createdAtMs) {
-            this(parent, recent, name, sizeBytes, createdAtMs, Optional.empty());
-        }
 
         /**
          * The snapshots that hold all that was written before the request.

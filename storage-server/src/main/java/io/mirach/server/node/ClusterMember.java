@@ -271,7 +271,10 @@ public final class ClusterMember implements AutoCloseable {
                 first.metaMembers().stream()
                         .map(m -> new Peer(m.dataDir(), m.raftAddress()))
                         .toList();
-        await(hosted.create(dir.get(), new RaftGroupMembers(first.metaGroupId(), peers)));
+        await(
+                hosted.create(
+                        dir.get(),
+                        new RaftGroupMembers(first.metaGroupId(), peers, Optional.empty())));
     }
 
     /** Logs the first map and waits until it is known here. */

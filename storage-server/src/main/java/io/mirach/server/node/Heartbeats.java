@@ -178,7 +178,10 @@ final class Heartbeats {
                                 identity.asStorageNode(),
                                 dirs.usage(),
                                 groups.reports(),
-                                backfills.progress())
+                                backfills.progress(),
+                                Optional.empty(),
+                                Optional.empty(),
+                                Optional.empty())
                         .with(
                                 new NodeHeartbeat.Run(
                                         run,

@@ -24,7 +24,7 @@ import io.mirach.server.maintenance.Scrubs;
 import io.mirach.server.maintenance.Verification;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.MetadataStateMachine;
-import io.mirach.server.metadata.Security;
+import io.mirach.server.metadata.trust.Security;
 import io.mirach.server.node.config.NodeConfig;
 import io.mirach.server.placement.Step;
 import io.mirach.server.reconcile.GroupSteps;

@@ -22,6 +22,7 @@ import io.netty.buffer.Unpooled;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -113,7 +114,8 @@ public final class NodeAgent {
     private CompletableFuture<Void> createLearner(ReplicaOrder.CreateLearner order) {
         return groups.createLearner(
                         order.dataDir(),
-                        new RaftGroupMembers(order.raftGroupId(), peers(order.voters())),
+                        new RaftGroupMembers(
+                                order.raftGroupId(), peers(order.voters()), Optional.empty()),
                         peer(order.self()),
                         new LogPosition(order.without().term(), order.without().index()))
                 .thenRun(

@@ -7,7 +7,7 @@ import io.mirach.model.ClusterImage;
 import io.mirach.protocol.Opcode;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.metadata.AuditCommand;
-import io.mirach.server.metadata.AuditLog;
+import io.mirach.server.metadata.audit.AuditLog;
 import io.mirach.server.node.config.NodeConfig;
 import io.mirach.server.node.forming.NodeSecurity;
 import io.mirach.server.security.AuditFeed;

@@ -44,20 +44,6 @@ public record ClusterSight(
         slow = Set.copyOf(slow);
     }
 
-    /** As nodes below level 4 tell it. */
-    public ClusterSight(
-            Map<PlacementGroupId, LeaderView> leaders,
-            Optional<LeaderView> meta,
-            Set<String> up,
-            Set<String> away,
-            Set<String> arrived,
-            List<Held> held,
-            Map<UUID, Room> rooms,
-            Set<UUID> slow,
-            long nowMs) {
-        this(leaders, meta, up, away, arrived, held, rooms, slow, DiskSight.NONE, nowMs);
-    }
-
     /** A replica in a data dir. */
     public record Held(UUID dataDir, UUID raftGroupId) {}
 

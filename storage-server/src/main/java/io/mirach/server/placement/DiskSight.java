@@ -22,7 +22,7 @@ public record DiskSight(
         Map<UUID, Long> leastBytes,
         Map<UUID, Long> liveBytes,
         boolean atLevel4) {
-    static final DiskSight NONE =
+    public static final DiskSight NONE =
             new DiskSight(Set.of(), Set.of(), Map.of(), Map.of(), Map.of(), false);
 
     public DiskSight {

@@ -29,21 +29,28 @@ record GroupInSight(
     /** The meta group is in no pool, and spreads as the first one does. */
     static final Pool META_RULES = Pool.first(Pool.DEFAULT_CLASS, Optional.empty());
 
-    private GroupInSight(
+    private static GroupInSight judged(
             GroupStep.Group group,
             Pool pool,
             PlacementGroup.State state,
             ReplicaSet replicaSet,
             Optional<LeaderView> leader,
             Proofs proofs) {
-        this(group, pool, state, replicaSet, leader, proofs, isWhole(replicaSet, leader, proofs));
+        return new GroupInSight(
+                group,
+                pool,
+                state,
+                replicaSet,
+                leader,
+                proofs,
+                isWhole(replicaSet, leader, proofs));
     }
 
     /** The meta group, then the placement groups by number. */
     static List<GroupInSight> every(ClusterImage image, ClusterSight sight) {
         List<GroupInSight> groups = new ArrayList<>();
         groups.add(
-                new GroupInSight(
+                GroupInSight.judged(
                         GroupStep.Group.meta(image),
                         META_RULES,
                         PlacementGroup.State.ACTIVE,
@@ -55,7 +62,7 @@ record GroupInSight(
                 .sorted(Comparator.comparing(PlacementGroup::id))
                 .map(
                         group ->
-                                new GroupInSight(
+                                GroupInSight.judged(
                                         GroupStep.Group.of(group),
                                         layout.poolOf(group),
                                         group.state(),

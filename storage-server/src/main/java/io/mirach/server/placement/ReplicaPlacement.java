@@ -1,10 +1,14 @@
 package io.mirach.server.placement;
 
+import io.mirach.model.AccessTable;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.GroupTable;
+import io.mirach.model.NodeTable;
 import io.mirach.model.Pool;
 import io.mirach.model.Replica;
 import io.mirach.model.ReplicaSet;
 import io.mirach.model.StorageNode;
+import io.mirach.model.VolumeTable;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.placement.Load.Dir;
@@ -66,12 +70,14 @@ public final class ReplicaPlacement {
                         0,
                         none,
                         none,
-                        new ReplicaSet(0, List.of()),
-                        byName,
+                        new ReplicaSet(0, List.of(), Optional.empty()),
+                        NodeTable.of(byName),
+                        GroupTable.of(Map.of()),
+                        VolumeTable.EMPTY,
+                        AccessTable.EMPTY,
                         Map.of(),
                         Map.of(),
-                        Map.of(),
-                        Map.of());
+                        Optional.empty());
         ClusterSight sight =
                 new ClusterSight(
                         Map.of(),

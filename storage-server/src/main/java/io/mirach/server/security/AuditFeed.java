@@ -6,7 +6,7 @@ import io.mirach.protocol.Json;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.metadata.AuditCommand;
-import io.mirach.server.metadata.AuditLog;
+import io.mirach.server.metadata.audit.AuditLog;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.net.Socket;

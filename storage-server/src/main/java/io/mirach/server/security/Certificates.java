@@ -6,7 +6,7 @@ import io.mirach.model.trust.Sha256;
 import io.mirach.model.trust.Trust;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
-import io.mirach.server.metadata.Authority;
+import io.mirach.server.metadata.trust.Authority;
 import io.mirach.tls.Lineage;
 import io.mirach.tls.Pem;
 import java.io.IOException;
@@ -116,7 +116,8 @@ public final class Certificates {
                                 now.minus(CA_BACKDATED),
                                 CA_LIFE.plus(CA_BACKDATED))),
                 Pem.of(chain),
-                Pem.of(key.getPrivate()));
+                Pem.of(key.getPrivate()),
+                Optional.empty());
     }
 
     /** What follows a certificate that is issued now. */
@@ -226,7 +227,11 @@ public final class Certificates {
                 }
             }
             Authority authority =
-                    new Authority(Pem.of(chain), Pem.of(chain), Pem.of(privateKey(privateKey)));
+                    new Authority(
+                            Pem.of(chain),
+                            Pem.of(chain),
+                            Pem.of(privateKey(privateKey)),
+                            Optional.empty());
             Pem.certificates(
                             issue(
                                     authority,

@@ -9,9 +9,9 @@ import io.mirach.model.trust.Sha256;
 import io.mirach.model.trust.Trust;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
-import io.mirach.server.metadata.Rights;
-import io.mirach.server.metadata.Security;
 import io.mirach.server.metadata.TrustCommand;
+import io.mirach.server.metadata.trust.Security;
+import io.mirach.server.metadata.trust.TrustRules;
 import io.mirach.tls.Pem;
 import java.security.PublicKey;
 import java.time.Duration;
@@ -35,7 +35,15 @@ public final class Redemption {
                             : Optional.of(Pem.publicKey(request.credential()));
             this.digest = key.map(Sha256::ofKey).orElse(request.credential());
             // Checks both.
-            new Grant(Role.NODE, request.name(), List.of(), request.hosts(), 0);
+            new Grant(
+                    Role.NODE,
+                    request.name(),
+                    List.of(),
+                    request.hosts(),
+                    0,
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty());
         } catch (IllegalArgumentException e) {
             throw new MirachException(ErrorCode.INVALID_ARGUMENT, e.getMessage(), e);
         }
@@ -59,7 +67,7 @@ public final class Redemption {
                                     + security.trust().clusterId())
                     .withRemedy("give the node empty data dirs");
         }
-        Rights.requireOwnId(security, digest);
+        TrustRules.requireOwnId(security, digest);
         return Caller.of(digest, grant, address);
     }
 

@@ -64,7 +64,13 @@ public final class NativeServer implements AutoCloseable {
                 config,
                 loops,
                 handlers,
-                () -> new Hello(Frame.PROTOCOL_VERSION, clusterId.get(), self),
+                () ->
+                        new Hello(
+                                Frame.PROTOCOL_VERSION,
+                                clusterId.get(),
+                                self,
+                                Optional.empty(),
+                                Optional.empty()),
                 authenticator);
     }
 

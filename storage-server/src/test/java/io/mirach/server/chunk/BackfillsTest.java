@@ -110,7 +110,11 @@ class BackfillsTest {
         private ReplicaStatus status(UUID group) {
             ReplicaStatus.Follower third =
                     new ReplicaStatus.Follower(
-                            THIRD_VOTER, 0, group.equals(WEAK_GROUP) ? 60_000 : 0, false);
+                            THIRD_VOTER,
+                            0,
+                            group.equals(WEAK_GROUP) ? 60_000 : 0,
+                            false,
+                            Optional.empty());
             return new ReplicaStatus(
                     group,
                     ReplicaStatus.Role.LEADER,

@@ -147,7 +147,8 @@ class ChunkCommandCodecTest {
     @Test
     void takeDigest() {
         requireGolden(
-                Commands.order(new GroupOrder.TakeDigest(Commands.PG, 258, List.of())),
+                Commands.order(
+                        new GroupOrder.TakeDigest(Commands.PG, 258, List.of(), Optional.empty())),
                 "01070000000000000102");
     }
 
@@ -155,7 +156,8 @@ class ChunkCommandCodecTest {
     void takeDigestOfSome() {
         requireGolden(
                 Commands.order(
-                        new GroupOrder.TakeDigest(Commands.PG, 258, List.of(new UUID(3, 4)))),
+                        new GroupOrder.TakeDigest(
+                                Commands.PG, 258, List.of(new UUID(3, 4)), Optional.empty())),
                 "0108" + "0000000000000102" + "00000001" + "0000000000000003" + "0000000000000004");
     }
 
@@ -181,7 +183,8 @@ class ChunkCommandCodecTest {
         ByteBuf payload = Unpooled.directBuffer(4096).writeZero(4096);
         ByteBuf command =
                 ChunkCommandCodec.encode(
-                        new WriteRequest(Commands.PG, IDENTITY, 0, false, new int[] {0}, payload),
+                        new WriteRequest(
+                                Commands.PG, IDENTITY, 0, false, false, new int[] {0}, payload),
                         payload.alloc());
         payload.setByte(17, 42);
         assertThat(command.getByte(command.readableBytes() - 4096 + 17)).isEqualTo((byte) 42);

@@ -39,6 +39,7 @@ import io.mirach.protocol.data.ZeroRequest;
 import io.mirach.protocol.data.ZeroRequestCodec;
 import io.mirach.raft.OutcomeUnknownException;
 import io.mirach.raft.RefusedException;
+import io.mirach.server.TestRecords;
 import io.mirach.server.chunk.service.ChunkService;
 import io.mirach.server.chunk.service.VolumeTimes;
 import io.mirach.server.store.StoreConfigs;
@@ -334,7 +335,7 @@ class ChunkServiceTest {
         assertThat(
                         failure(
                                 service.order(
-                                        new GroupOrder.OpenVolume(
+                                        TestRecords.openVolume(
                                                 PG,
                                                 new VolumeId(12),
                                                 EXTENT_BYTES,
@@ -345,7 +346,7 @@ class ChunkServiceTest {
         assertThat(
                         failure(
                                 service.order(
-                                        new GroupOrder.OpenVolume(
+                                        TestRecords.openVolume(
                                                 PG,
                                                 new VolumeId(12),
                                                 EXTENT_BYTES + 1,

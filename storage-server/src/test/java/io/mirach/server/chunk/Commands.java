@@ -11,12 +11,14 @@ import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.protocol.data.WriteIdentity;
 import io.mirach.protocol.data.WriteRequest;
 import io.mirach.protocol.data.ZeroRequest;
+import io.mirach.server.TestRecords;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 
 /** Makes log commands for one volume of small extents; all slots are served. */
 public final class Commands {
@@ -43,7 +45,7 @@ public final class Commands {
     }
 
     static ByteBuf open(VolumeId volume, LayerId head, List<Integer> slots) {
-        return order(new GroupOrder.OpenVolume(PG, volume, EXTENT_BYTES, SIZE_BYTES, slots, head));
+        return order(TestRecords.openVolume(PG, volume, EXTENT_BYTES, SIZE_BYTES, slots, head));
     }
 
     static ByteBuf admit(VolumeId volume, long version, Epoch... readWrite) {
@@ -64,7 +66,9 @@ public final class Commands {
     }
 
     static ByteBuf seal(LayerId sealed, LayerId newHead, long snapshotId) {
-        return order(new GroupOrder.SealLayer(PG, VOLUME, sealed, newHead, snapshotId));
+        return order(
+                new GroupOrder.SealLayer(
+                        PG, VOLUME, sealed, newHead, snapshotId, Optional.empty()));
     }
 
     /** Forgets all snapshots up to one, but for those that are named. */
@@ -104,6 +108,7 @@ public final class Commands {
                 identity,
                 offsetBytes,
                 keepZeroes,
+                false,
                 Checksum.perBlock(offsetBytes, payload),
                 payload);
     }

@@ -7,8 +7,8 @@ import static org.awaitility.Awaitility.await;
 import io.mirach.model.Block;
 import io.mirach.model.LayerId;
 import io.mirach.protocol.ErrorCode;
-import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.raft.LogPosition;
+import io.mirach.server.TestRecords;
 import io.mirach.server.store.ChunkBatch;
 import io.mirach.server.store.StoreConfigs;
 import io.mirach.server.store.StoreTampering;
@@ -354,7 +354,7 @@ class CopyInPlaceTest {
     private void openVolume() {
         leader.apply(
                 Commands.order(
-                        new GroupOrder.OpenVolume(
+                        TestRecords.openVolume(
                                 Commands.PG,
                                 Commands.VOLUME,
                                 EXTENT_BYTES,

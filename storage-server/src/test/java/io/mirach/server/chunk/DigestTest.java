@@ -66,7 +66,8 @@ class DigestTest {
     }
 
     private static ByteBuf order(long id) {
-        return Commands.order(new GroupOrder.TakeDigest(Commands.PG, id, List.of()));
+        return Commands.order(
+                new GroupOrder.TakeDigest(Commands.PG, id, List.of(), Optional.empty()));
     }
 
     private static String digest(StateExport state, Random pages) {
@@ -259,7 +260,7 @@ class DigestTest {
         digests.begin(
                 DIR,
                 Replica.GROUP,
-                new DigestOrder(id, only),
+                new DigestOrder(id, only, Optional.empty()),
                 leader.machine.export(),
                 spaceLow::get);
     }
@@ -370,7 +371,12 @@ class DigestTest {
             spaceLow.set(false);
             StateExport state = leader.machine.export();
             leader.closeStores();
-            digests.begin(DIR, Replica.GROUP, new DigestOrder(2, List.of()), state, spaceLow::get);
+            digests.begin(
+                    DIR,
+                    Replica.GROUP,
+                    new DigestOrder(2, List.of(), Optional.empty()),
+                    state,
+                    spaceLow::get);
             assertThat(ended(digests, 2).state()).isEqualTo(ReplicaDigest.State.FAILED);
             leader.openStores();
         }

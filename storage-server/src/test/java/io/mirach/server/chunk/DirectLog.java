@@ -132,7 +132,10 @@ public final class DirectLog implements ReplicatedLog<ChunkReply> {
                 0,
                 0,
                 followers.stream()
-                        .map(peer -> new ReplicaStatus.Follower(peer, 1, 0, false))
+                        .map(
+                                peer ->
+                                        new ReplicaStatus.Follower(
+                                                peer, 1, 0, false, Optional.empty()))
                         .toList(),
                 new Members(Set.copyOf(followers), Set.of(), false),
                 -1);

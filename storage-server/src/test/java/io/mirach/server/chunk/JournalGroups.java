@@ -14,6 +14,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.protocol.data.WriteIdentity;
 import io.mirach.protocol.data.WriteRequest;
+import io.mirach.server.TestRecords;
 import io.mirach.server.metadata.VolumeCommand;
 import io.mirach.server.reconcile.VolumeOrders;
 import io.mirach.server.store.StoreConfigs;
@@ -79,7 +80,7 @@ final class JournalGroups implements AutoCloseable {
         List<PlacementGroupId> slots =
                 IntStream.range(0, Slot.COUNT).mapToObj(slot -> pg(slot % COUNT)).toList();
         long sizeBytes = (long) Slot.COUNT * EXTENT_BYTES;
-        return new VolumeCommand.CreateVolume(name, sizeBytes, EXTENT_BYTES, slots, 0, false);
+        return TestRecords.createVolume(name, sizeBytes, EXTENT_BYTES, slots, 0, false);
     }
 
     void open(Volume volume) {
@@ -164,6 +165,7 @@ final class JournalGroups implements AutoCloseable {
                         pg(group),
                         identity,
                         offsetBytes,
+                        false,
                         false,
                         Checksum.perBlock(offsetBytes, data),
                         data);

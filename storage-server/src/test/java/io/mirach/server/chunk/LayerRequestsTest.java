@@ -78,7 +78,9 @@ class LayerRequestsTest {
         assertThat(failure(service.read(snapshotRead(HEAD))))
                 .as("a head that is no snapshot")
                 .isEqualTo(ErrorCode.UNKNOWN_LAYER);
-        await(service.order(new GroupOrder.SealLayer(PG, VOLUME, HEAD, next, 100)));
+        await(
+                service.order(
+                        new GroupOrder.SealLayer(PG, VOLUME, HEAD, next, 100, Optional.empty())));
         await(service.write(writeTo(next, 2, 2)));
         await(service.order(admit(2, new Epoch(6))));
         ReadReply reply = await(service.read(snapshotRead(HEAD)));
@@ -86,7 +88,14 @@ class LayerRequestsTest {
         reply.data().release();
         BlockStatusRequest status =
                 new BlockStatusRequest(
-                        PG, VOLUME, Optional.empty(), HEAD, new BlockRange(0, 256), 10, false);
+                        PG,
+                        VOLUME,
+                        Optional.empty(),
+                        HEAD,
+                        new BlockRange(0, 256),
+                        10,
+                        false,
+                        Optional.empty());
         assertThat(await(service.blockStatus(status)).allocated())
                 .containsExactly(new BlockRange(0, 1));
         assertThat(failure(service.read(snapshotRead(next)))).isEqualTo(ErrorCode.UNKNOWN_LAYER);
@@ -101,8 +110,13 @@ class LayerRequestsTest {
     void aForgottenSnapshotIsNotReadAnyMore() {
         LayerId next = new LayerId(200);
         await(service.write(anyWrite(1)));
-        await(service.order(new GroupOrder.SealLayer(PG, VOLUME, HEAD, next, 100)));
-        await(service.order(new GroupOrder.SealLayer(PG, VOLUME, next, new LayerId(300), 200)));
+        await(
+                service.order(
+                        new GroupOrder.SealLayer(PG, VOLUME, HEAD, next, 100, Optional.empty())));
+        await(
+                service.order(
+                        new GroupOrder.SealLayer(
+                                PG, VOLUME, next, new LayerId(300), 200, Optional.empty())));
         await(service.order(new GroupOrder.KeepSnapshots(PG, VOLUME, 200, List.of(200L))));
         assertThat(failure(service.read(snapshotRead(HEAD)))).isEqualTo(ErrorCode.UNKNOWN_LAYER);
         await(service.read(snapshotRead(next))).data().release();
@@ -181,8 +195,12 @@ class LayerRequestsTest {
         reply.data().release();
         assertThat(failure(service.write(writeTo(HEAD, 3, 3)))).isEqualTo(ErrorCode.STALE_LAYER);
         // The order comes after that, and again.
-        await(service.order(new GroupOrder.SealLayer(PG, VOLUME, HEAD, next, 100)));
-        await(service.order(new GroupOrder.SealLayer(PG, VOLUME, HEAD, next, 100)));
+        await(
+                service.order(
+                        new GroupOrder.SealLayer(PG, VOLUME, HEAD, next, 100, Optional.empty())));
+        await(
+                service.order(
+                        new GroupOrder.SealLayer(PG, VOLUME, HEAD, next, 100, Optional.empty())));
         await(service.write(writeTo(next, 3, 3)));
     }
 
@@ -231,7 +249,9 @@ class LayerRequestsTest {
         CompletableFuture<Void> toALaterHead = service.write(writeTo(new LayerId(300), 3, 3));
         assertThat(write).isNotDone();
 
-        await(service.order(new GroupOrder.SealLayer(PG, VOLUME, HEAD, next, 100)));
+        await(
+                service.order(
+                        new GroupOrder.SealLayer(PG, VOLUME, HEAD, next, 100, Optional.empty())));
         assertThat(write).isCompleted();
         assertThat(toALaterHead).isNotDone();
 

@@ -11,6 +11,7 @@ import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.protocol.data.WriteIdentity;
+import io.mirach.server.TestRecords;
 import io.mirach.server.store.StoreConfigs;
 import io.mirach.server.store.copy.StateDigests;
 import io.mirach.server.store.copy.StateExport;
@@ -95,7 +96,7 @@ final class LayerRun implements AutoCloseable {
         VolumeId volume = new VolumeId(nextId++);
         apply(
                 Commands.order(
-                        new GroupOrder.OpenVolume(
+                        TestRecords.openVolume(
                                 Commands.PG,
                                 volume,
                                 EXTENT_BYTES,
@@ -167,7 +168,12 @@ final class LayerRun implements AutoCloseable {
         apply(
                 Commands.order(
                         new GroupOrder.SealLayer(
-                                Commands.PG, guest.volume, guest.head, newHead, id)));
+                                Commands.PG,
+                                guest.volume,
+                                guest.head,
+                                newHead,
+                                id,
+                                Optional.empty())));
         guest.head = newHead;
     }
 

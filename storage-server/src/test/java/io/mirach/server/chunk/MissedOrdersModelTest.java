@@ -15,6 +15,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.protocol.data.WriteIdentity;
 import io.mirach.server.Seeds;
+import io.mirach.server.TestRecords;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.MetaState;
@@ -83,7 +84,7 @@ class MissedOrdersModelTest {
     private void run() {
         state = MetaFixtures.after(MetaFixtures.form());
         log(
-                new VolumeCommand.CreateVolume(
+                TestRecords.createVolume(
                         "vm1", SIZE_BYTES, EXTENT_BYTES, MetaFixtures.slots(), 0, false));
         int cut = random.nextInt(STEPS);
         for (int step = 0; step < STEPS; step++) {
@@ -140,7 +141,7 @@ class MissedOrdersModelTest {
         long head = volume.head().value();
         int what = random.nextInt(10);
         if (snapshots.isEmpty() || what < 3) {
-            log(new SnapshotCommand.CreateSnapshot(volume.id(), "s" + head, 0))
+            log(new SnapshotCommand.CreateSnapshot(volume.id(), "s" + head, 0, false))
                     .ifPresent(id -> layerBelow.put(headOf(volume.id()), head));
             return;
         }
@@ -154,7 +155,7 @@ class MissedOrdersModelTest {
             log(new SnapshotCommand.DeleteSnapshot(volume.id(), snapshot, 0));
         } else if (what == 8) {
             String name = "c" + image().version();
-            log(new VolumeCommand.CloneVolume(volume.id(), snapshot, false, name, SIZE_BYTES, 0))
+            log(TestRecords.cloneVolume(volume.id(), snapshot, false, name, SIZE_BYTES, 0))
                     .ifPresent(id -> layerBelow.put(headOf(new VolumeId(id)), snapshot));
         } else if (volume.origin().isPresent()) {
             log(new VolumeCommand.DeleteVolumeAndSnapshots(volume.id(), 0));

@@ -3,7 +3,7 @@ package io.mirach.server.chunk;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.Block;
-import io.mirach.protocol.cluster.GroupOrder;
+import io.mirach.server.TestRecords;
 import io.mirach.server.store.BlockVersions;
 import io.mirach.server.store.StoreConfigs;
 import io.mirach.server.store.format.LoggedStripe;
@@ -39,7 +39,7 @@ class ReadsBesideWritesTest {
         replica = new Replica(folder, StoreConfigs.unflushed());
         replica.apply(
                 Commands.order(
-                        new GroupOrder.OpenVolume(
+                        TestRecords.openVolume(
                                 Commands.PG,
                                 Commands.VOLUME,
                                 EXTENT_BYTES,

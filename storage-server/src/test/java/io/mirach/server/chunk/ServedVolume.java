@@ -19,6 +19,7 @@ import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.protocol.data.BlockStatusRequest;
 import io.mirach.protocol.data.ReadRequest;
 import io.mirach.protocol.data.WriteRequest;
+import io.mirach.server.TestRecords;
 import io.mirach.server.chunk.service.ChunkService;
 import io.mirach.server.chunk.service.ChunkServiceConfig;
 import io.mirach.server.chunk.service.PeerRoom;
@@ -62,7 +63,7 @@ public final class ServedVolume implements AutoCloseable {
         service.serve(Replica.DIR, PG, log, replica.machine);
         await(
                 service.order(
-                        new GroupOrder.OpenVolume(
+                        TestRecords.openVolume(
                                 PG,
                                 VOLUME,
                                 EXTENT_BYTES,
@@ -97,7 +98,8 @@ public final class ServedVolume implements AutoCloseable {
                 HEAD,
                 new BlockRange(firstBlock, count),
                 maxRuns,
-                false);
+                false,
+                Optional.empty());
     }
 
     public static <T> T await(CompletableFuture<T> future) {

@@ -193,7 +193,7 @@ class SnapshotModelTest {
     }
 
     private void takeSnapshot() {
-        map.log(new SnapshotCommand.CreateSnapshot(VOLUME, "s" + map.count(), 0))
+        map.log(new SnapshotCommand.CreateSnapshot(VOLUME, "s" + map.count(), 0, false))
                 .ifPresent(journal::noteOrdered);
     }
 

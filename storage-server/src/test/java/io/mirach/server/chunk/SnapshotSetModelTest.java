@@ -143,7 +143,10 @@ class SnapshotSetModelTest {
     private void oddEvent() {
         VolumeId volume = anyOf(volumes()).id();
         switch (random.nextInt(8)) {
-            case 0 -> map.log(new SnapshotCommand.CreateSnapshot(volume, "alone" + map.count(), 0));
+            case 0 ->
+                    map.log(
+                            new SnapshotCommand.CreateSnapshot(
+                                    volume, "alone" + map.count(), 0, false));
             case 1 -> {
                 // Its writer dies; what it has sent may still arrive, until the next is admitted.
                 writers.remove(volume);

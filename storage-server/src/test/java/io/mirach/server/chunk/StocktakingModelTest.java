@@ -20,6 +20,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.cluster.GroupOrder;
 import io.mirach.protocol.data.WriteIdentity;
 import io.mirach.server.Seeds;
+import io.mirach.server.TestRecords;
 import io.mirach.server.metadata.HeldVolume;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaCommandCodec;
@@ -103,7 +104,8 @@ class StocktakingModelTest {
                                 form.metaGroupId(),
                                 form.metaReplicas(),
                                 form.nodes(),
-                                form.placementGroups().subList(0, GROUPS.size())));
+                                form.placementGroups().subList(0, GROUPS.size()),
+                                Optional.empty()));
         for (PlacementGroupId id : GROUPS) {
             groups.put(id, new Replica(dir.resolve(id.toString()), StoreConfigs.unflushed()));
             deafFrom.put(id, Math.min(MOMENTS, random.nextInt(2 * MOMENTS)));
@@ -223,7 +225,7 @@ class StocktakingModelTest {
         int what = random.nextInt(16);
         if (volumes().isEmpty() || what == 0) {
             log(
-                    new VolumeCommand.CreateVolume(
+                    TestRecords.createVolume(
                             name,
                             4 << 20,
                             EXTENT_BYTES,
@@ -250,7 +252,7 @@ class StocktakingModelTest {
                                     0);
                     case 4, 5, 6 -> new SnapshotCommand.DeleteSnapshot(id, snapshot, 0);
                     case 7 ->
-                            new VolumeCommand.CloneVolume(
+                            TestRecords.cloneVolume(
                                     id, snapshot, false, name, volume.sizeBytes(), 0);
                     case 8 ->
                             new VolumeCommand.ResizeVolume(
@@ -259,7 +261,7 @@ class StocktakingModelTest {
                     case 10 ->
                             new VolumeCommand.FlattenVolume(
                                     volumes().get(volumes().size() - 1).id());
-                    default -> new SnapshotCommand.CreateSnapshot(id, name, 0);
+                    default -> new SnapshotCommand.CreateSnapshot(id, name, 0, false);
                 });
     }
 

@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -135,7 +136,7 @@ class SuccessorStateTest {
     @Test
     void blocksWhoseSegmentsLostTheirNamesInAPowerCutAreTakenOver() throws Exception {
         start();
-        get(host.createGroup(new RaftGroupMembers(GROUP, List.of(self))));
+        get(host.createGroup(new RaftGroupMembers(GROUP, List.of(self), Optional.empty())));
         ReplicatedLog<ChunkReply> log = leading();
         get(log.propose(Commands.open(Commands.VOLUME, Commands.HEAD)));
         get(log.propose(Commands.admit(Commands.VOLUME, 1, Commands.EPOCH)));

@@ -75,12 +75,13 @@ public final class TableCosts {
             Optional<LayerId> newest = Optional.empty();
             for (int age = 0; age <= snapshots; age++) {
                 LayerId layer = layer(volumes, number, age);
-                layers.add(new LayerRecord(layer, volume, newest, age < snapshots));
+                layers.add(
+                        new LayerRecord(layer, volume, newest, age < snapshots, Optional.empty()));
                 newest.ifPresent(
                         older -> named.add(new SnapshotRecord(volume, older.value(), older)));
                 newest = Optional.of(layer);
             }
-            records.add(new VolumeRecord(volume, newest.orElseThrow(), 4 << 20, 1L << 40, -1L));
+            records.add(new VolumeRecord(volume, newest.orElseThrow(), 4 << 20, 1L << 40, -1L, 0));
         }
         return new StoredTables(records, layers, named, List.of());
     }

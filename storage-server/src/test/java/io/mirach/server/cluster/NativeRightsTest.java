@@ -143,7 +143,15 @@ class NativeRightsTest {
 
     private static AttachRequest attachAs(String holder) {
         return new AttachRequest(
-                "vm", Attachment.Mode.READ_WRITE, holder, "host", "secret", false, 0);
+                "vm",
+                Attachment.Mode.READ_WRITE,
+                holder,
+                "host",
+                "secret",
+                false,
+                0,
+                ClusterLevel.TOLD,
+                Optional.empty());
     }
 
     @Test

@@ -87,7 +87,8 @@ class ResumptionsTest {
                         place,
                         LongStream.of(epochs)
                                 .mapToObj(epoch -> new GatewayRun.Served(new Epoch(epoch), 1))
-                                .toList()));
+                                .toList(),
+                        List.of()));
     }
 
     @ParameterizedTest

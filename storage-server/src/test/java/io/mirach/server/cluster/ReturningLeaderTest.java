@@ -8,9 +8,9 @@ import io.mirach.client.transport.EventLoops;
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.client.transport.TransportConfig;
 import io.mirach.model.StorageNode;
+import io.mirach.server.TestRecords;
 import io.mirach.server.cluster.map.ClusterMap;
 import io.mirach.server.cluster.observation.HeartbeatReply;
-import io.mirach.server.cluster.observation.NodeHeartbeat;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.DirectMetaLog;
 import io.mirach.server.metadata.LevelCommand;
@@ -99,6 +99,6 @@ class ReturningLeaderTest {
     }
 
     private CompletableFuture<HeartbeatReply> beat(StorageNode node) {
-        return service.heartbeat(new NodeHeartbeat(node, List.of(), List.of(), List.of()));
+        return service.heartbeat(TestRecords.heartbeat(node, List.of(), List.of(), List.of()));
     }
 }

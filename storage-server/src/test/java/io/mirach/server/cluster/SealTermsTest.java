@@ -48,7 +48,7 @@ class SealTermsTest {
 
     @Test
     void aSnapshotIsGivenUpAfterItsTimeAndNotAgain() {
-        ClusterImage image = apply(new SnapshotCommand.CreateSnapshot(ID, "one", 0));
+        ClusterImage image = apply(new SnapshotCommand.CreateSnapshot(ID, "one", 0, false));
         assertThat(terms.overdue(image)).isEmpty();
         pass(SealTerms.OPEN_LIMIT);
         assertThat(terms.overdue(image)).isEmpty();
@@ -68,7 +68,7 @@ class SealTermsTest {
                 apply(
                         shared("gw1"),
                         shared("gw2"),
-                        new SnapshotCommand.CreateSnapshot(ID, "one", 0));
+                        new SnapshotCommand.CreateSnapshot(ID, "one", 0, false));
         assertThat(terms.overdue(image)).isEmpty();
         pass(SealTerms.CLOSED_LIMIT.plusMillis(1));
         assertThat(terms.overdue(image)).hasSize(1);
@@ -95,7 +95,7 @@ class SealTermsTest {
 
     @Test
     void aNewLeaderGivesTheWholeTime() {
-        ClusterImage image = apply(new SnapshotCommand.CreateSnapshot(ID, "one", 0));
+        ClusterImage image = apply(new SnapshotCommand.CreateSnapshot(ID, "one", 0, false));
         terms.overdue(image);
         pass(SealTerms.OPEN_LIMIT.plusMillis(1));
         terms.begin();
@@ -104,12 +104,12 @@ class SealTermsTest {
 
     @Test
     void whatIsSealedIsForgotten() {
-        ClusterImage image = apply(new SnapshotCommand.CreateSnapshot(ID, "one", 0));
+        ClusterImage image = apply(new SnapshotCommand.CreateSnapshot(ID, "one", 0, false));
         terms.overdue(image);
         pass(SealTerms.OPEN_LIMIT.plusMillis(1));
         image = apply(new SnapshotCommand.LayerSealed(ID, 1));
         assertThat(terms.overdue(image)).isEmpty();
-        image = apply(new SnapshotCommand.CreateSnapshot(ID, "two", 0));
+        image = apply(new SnapshotCommand.CreateSnapshot(ID, "two", 0, false));
         assertThat(terms.overdue(image)).isEmpty();
     }
 }

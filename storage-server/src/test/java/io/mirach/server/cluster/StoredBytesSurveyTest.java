@@ -12,10 +12,10 @@ import io.mirach.protocol.Opcode;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.Members;
 import io.mirach.raft.ReplicaStatus;
+import io.mirach.server.TestRecords;
 import io.mirach.server.cluster.observation.NodeHeartbeat;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.MetaFixtures;
-import io.mirach.server.metadata.VolumeCommand;
 import io.mirach.server.store.StoredShares;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -44,7 +44,7 @@ class StoredBytesSurveyTest {
         }
         return MetaFixtures.after(
                         MetaFixtures.form(),
-                        new VolumeCommand.CreateVolume("wide", 1 << 30, 4 << 20, all, 1000, false),
+                        TestRecords.createVolume("wide", 1 << 30, 4 << 20, all, 1000, false),
                         MetaFixtures.create("narrow"))
                 .image()
                 .orElseThrow();
@@ -95,7 +95,7 @@ class StoredBytesSurveyTest {
                                     Members.NONE,
                                     -1)));
         }
-        seen.heard(new NodeHeartbeat(MetaFixtures.node(node), List.of(), reports, List.of()));
+        seen.heard(TestRecords.heartbeat(MetaFixtures.node(node), List.of(), reports, List.of()));
     }
 
     private CompletableFuture<ByteBuf> answer(
@@ -113,7 +113,8 @@ class StoredBytesSurveyTest {
                         .map(group -> new StoredBytes.OfGroup(group, volumes(stored.get(group))))
                         .toList();
         return CompletableFuture.completedFuture(
-                JsonBody.encode(new StoredBytes(counted), ByteBufAllocator.DEFAULT));
+                JsonBody.encode(
+                        new StoredBytes(counted, Optional.empty()), ByteBufAllocator.DEFAULT));
     }
 
     private static List<StoredBytes.OfVolume> volumes(Map<VolumeId, Long> bytes) {

@@ -13,6 +13,7 @@ import io.mirach.model.trust.AuditEvent;
 import io.mirach.model.trust.AuditRecord;
 import io.mirach.model.trust.Caller;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.server.TestRecords;
 import io.mirach.server.admin.health.StatusAdmin;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.cluster.map.ClusterMap;
@@ -108,7 +109,7 @@ class UpgradeTest {
     void nodesThatAreOldOrDownKeepTheLevel() {
         beat(0, 1);
         observations.heard(
-                new NodeHeartbeat(MetaFixtures.node(2), List.of(), List.of(), List.of()));
+                TestRecords.heartbeat(MetaFixtures.node(2), List.of(), List.of(), List.of()));
         assertThatThrownBy(() -> upgrade.begin(meta::propose))
                 .hasMessageContaining("node node-2 runs an older release; node node-3 is down");
         assertThat(log.logged).isEmpty();

@@ -18,6 +18,7 @@ import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.MetaTransition;
 import io.mirach.server.metadata.VolumeCommand;
 import io.mirach.server.placement.ClusterSight;
+import io.mirach.server.placement.DiskSight;
 import io.mirach.server.placement.LeaderView;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -118,6 +119,7 @@ class MissedDeletionsTest {
                         List.of(),
                         Map.of(),
                         Set.of(),
+                        DiskSight.NONE,
                         0));
     }
 

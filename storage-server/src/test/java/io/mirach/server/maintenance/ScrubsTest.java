@@ -10,6 +10,7 @@ import io.mirach.model.PlacementGroup;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Replica;
 import io.mirach.raft.ReplicaStatus;
+import io.mirach.server.TestRecords;
 import io.mirach.server.cluster.observation.NodeHeartbeat;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.GroupCommand;
@@ -18,6 +19,7 @@ import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.MetaTransition;
 import io.mirach.server.placement.ClusterSight;
+import io.mirach.server.placement.DiskSight;
 import io.mirach.server.placement.LeaderView;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -109,6 +111,7 @@ class ScrubsTest {
                         List.of(),
                         Map.of(),
                         Set.of(),
+                        DiskSight.NONE,
                         nowMs));
     }
 
@@ -208,7 +211,7 @@ class ScrubsTest {
     void replicaThatDiffersFromAMajorityIsSuspect() {
         PlacementGroup group = image().placementGroups().get(PG1);
         observations.heard(
-                new NodeHeartbeat(
+                TestRecords.heartbeat(
                         MetaFixtures.node(2),
                         List.of(),
                         List.of(

@@ -11,6 +11,7 @@ import io.mirach.server.cluster.ReplicaDigest;
 import io.mirach.server.maintenance.Verification.Answer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -21,7 +22,7 @@ class VerificationTest {
     }
 
     private static ReplicaDigest digest(ReplicaDigest.State state, long index, String sha256) {
-        return new ReplicaDigest(state, index, sha256, 5, 5, 100, "");
+        return new ReplicaDigest(state, index, sha256, 5, 5, 100, "", OptionalLong.empty());
     }
 
     private static ReplicaDigest done(long index, String sha256) {

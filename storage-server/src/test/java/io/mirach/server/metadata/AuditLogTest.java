@@ -123,9 +123,8 @@ class AuditLogTest {
             if (caller.equals(ROOT)) {
                 ofRoot.addAll(event);
             }
-            state = AuditEvents.append(state, event, KEPT);
-            restarted =
-                    AuditEvents.append(i % 170 == 0 ? reloaded(restarted) : restarted, event, KEPT);
+            state = state.audited(event, KEPT);
+            restarted = (i % 170 == 0 ? reloaded(restarted) : restarted).audited(event, KEPT);
             assertThat(state.audit().records().size()).isLessThanOrEqualTo(KEPT + KEPT / 10);
         }
         assertThat(restarted.audit().records()).isEqualTo(state.audit().records());

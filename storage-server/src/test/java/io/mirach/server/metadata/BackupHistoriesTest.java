@@ -118,7 +118,7 @@ class BackupHistoriesTest {
         String name = "n" + site.nowMs;
         site.log(
                 switch (random.nextInt(9)) {
-                    case 0 -> new SnapshotCommand.CreateSnapshot(id, name, site.nowMs);
+                    case 0 -> new SnapshotCommand.CreateSnapshot(id, name, site.nowMs, false);
                     case 1 -> new SnapshotCommand.DeleteSnapshotDeferred(id, snapshot, site.nowMs);
                     case 2 ->
                             new SnapshotCommand.RollBack(

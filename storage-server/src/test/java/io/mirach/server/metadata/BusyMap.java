@@ -11,6 +11,7 @@ import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeLabels;
+import io.mirach.server.TestRecords;
 import io.mirach.server.placement.Step;
 import io.mirach.server.placement.VolumeStep;
 import java.util.List;
@@ -56,7 +57,7 @@ public final class BusyMap {
         String gateway = "gw" + random.nextInt(2);
         List<MetaCommand> choice =
                 List.of(
-                        new SnapshotCommand.CreateSnapshot(id, name, nowMs),
+                        new SnapshotCommand.CreateSnapshot(id, name, nowMs, false),
                         new SnapshotCommand.CreateSnapshotSet(
                                 List.of(
                                         new SnapshotCommand.NewSnapshot(id, name),
@@ -67,7 +68,7 @@ public final class BusyMap {
                         new SnapshotCommand.ProtectSnapshot(
                                 id, snapshot, new Protection(false, nowMs + 77_000), nowMs),
                         new SnapshotCommand.RecordDigest(id, snapshot, "0".repeat(64)),
-                        new VolumeCommand.CloneVolume(
+                        TestRecords.cloneVolume(
                                 id, snapshot, false, name, volume.sizeBytes(), nowMs),
                         new VolumeCommand.FlattenVolume(id),
                         new VolumeCommand.RenameVolume(id, name),

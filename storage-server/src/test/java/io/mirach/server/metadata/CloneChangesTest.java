@@ -13,6 +13,7 @@ import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.server.TestRecords;
 import io.mirach.server.metadata.VolumeCommand.CloneHead.Recent;
 import io.mirach.server.placement.VolumeAgenda;
 import io.mirach.server.placement.VolumeStep;
@@ -31,7 +32,7 @@ class CloneChangesTest {
                     create("golden"),
                     new VolumeCommand.VolumeOpened(PARENT),
                     new VolumeCommand.SetStrictReads(PARENT, true),
-                    new SnapshotCommand.CreateSnapshot(PARENT, "v1", 0),
+                    new SnapshotCommand.CreateSnapshot(PARENT, "v1", 0, false),
                     new SnapshotCommand.LayerSealed(PARENT, 1));
 
     private MetaReply apply(MetaCommand command) {
@@ -52,7 +53,7 @@ class CloneChangesTest {
     }
 
     private static MetaCommand cloneOf(long snapshot, String name, long sizeBytes) {
-        return new VolumeCommand.CloneVolume(PARENT, snapshot, false, name, sizeBytes, 7000);
+        return TestRecords.cloneVolume(PARENT, snapshot, false, name, sizeBytes, 7000);
     }
 
     @Test
@@ -77,7 +78,7 @@ class CloneChangesTest {
                 .isEqualTo(ErrorCode.INVALID_ARGUMENT);
         assertThat(apply(cloneOf(9, "vm1", SIZE_BYTES)).code())
                 .isEqualTo(ErrorCode.NO_SUCH_SNAPSHOT);
-        apply(new SnapshotCommand.CreateSnapshot(PARENT, "v2", 0)).orThrow();
+        apply(new SnapshotCommand.CreateSnapshot(PARENT, "v2", 0, false)).orThrow();
         assertThat(apply(cloneOf(2, "vm1", SIZE_BYTES)).code())
                 .isEqualTo(ErrorCode.SNAPSHOT_NOT_READY);
         assertThat(apply(cloneOf(1, "VM", SIZE_BYTES)).code())
@@ -108,7 +109,7 @@ class CloneChangesTest {
 
     @Test
     void aSnapshotTakenForACloneGoesWithIt() {
-        apply(new VolumeCommand.CloneVolume(PARENT, 1, true, "vm1", SIZE_BYTES, 0)).orThrow();
+        apply(TestRecords.cloneVolume(PARENT, 1, true, "vm1", SIZE_BYTES, 0)).orThrow();
         assertThat(volume(PARENT).snapshotNamed("v1")).isEmpty();
         assertThat(image().unneededSnapshots(volume(PARENT))).isEmpty();
         assertThat(apply(new VolumeCommand.DeleteVolume(PARENT)).code())
@@ -150,7 +151,9 @@ class CloneChangesTest {
     }
 
     private MetaReply cloneHead(String name, Optional<Recent> recent) {
-        return apply(new VolumeCommand.CloneHead(PARENT, recent, name, Optional.empty(), 0));
+        return apply(
+                new VolumeCommand.CloneHead(
+                        PARENT, recent, name, Optional.empty(), 0, Optional.empty()));
     }
 
     private static Optional<Recent> from(long snapshot) {
@@ -235,7 +238,8 @@ class CloneChangesTest {
                         "key",
                         "",
                         9,
-                        new VolumeCommand.CloneHead(PARENT, from(2), "vm1", Optional.empty(), 0),
+                        new VolumeCommand.CloneHead(
+                                PARENT, from(2), "vm1", Optional.empty(), 0, Optional.empty()),
                         Optional.of(Receipt.Kind.VOLUME));
         long cut = originOf(apply(once));
 
@@ -263,7 +267,7 @@ class CloneChangesTest {
                                         "snapshot",
                                         "",
                                         9,
-                                        new SnapshotCommand.CreateSnapshot(PARENT, "v2", 0),
+                                        new SnapshotCommand.CreateSnapshot(PARENT, "v2", 0, false),
                                         Optional.of(Receipt.Kind.SNAPSHOT)))
                         .id();
         assertThat(snapshot).isEqualTo(volume);

@@ -1,5 +1,7 @@
 package io.mirach.server.metadata;
 
+import io.mirach.model.VolumeOption;
+import io.mirach.model.VolumeOptions;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Method;
 import java.lang.reflect.ParameterizedType;
@@ -41,7 +43,9 @@ record FilledRecords(Map<String, Object> given) {
                     String.class,
                     NAME,
                     UUID.class,
-                    ID);
+                    ID,
+                    VolumeOptions.class,
+                    VolumeOptions.DEFAULT.with(VolumeOption.STRICT_READS, true));
 
     <T> T of(Class<T> type) throws ReflectiveOperationException {
         return type.cast(value(type));

@@ -14,6 +14,7 @@ import io.mirach.model.trust.Caller;
 import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Trust;
+import io.mirach.server.metadata.trust.Security;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -56,7 +57,7 @@ class MetaRebuildTest {
                         MetaFixtures.form(),
                         MetaFixtures.create("db"),
                         new VolumeCommand.VolumeOpened(DB),
-                        new SnapshotCommand.CreateSnapshot(DB, "old", 0),
+                        new SnapshotCommand.CreateSnapshot(DB, "old", 0, false),
                         new SnapshotCommand.LayerSealed(DB, 1),
                         overwritten));
     }
@@ -72,7 +73,7 @@ class MetaRebuildTest {
         MetaState knowing = MetaFixtures.after(MetaFixtures.form(), MetaFixtures.create("db"));
         String first = knowing.image().orElseThrow().volumes().get(DB).revision();
 
-        assertThat(after(new SnapshotCommand.CreateSnapshot(DB, "new", 0)).revision())
+        assertThat(after(new SnapshotCommand.CreateSnapshot(DB, "new", 0, false)).revision())
                 .isNotEqualTo(first);
         assertThat(adopted(MetaFixtures.after(MetaFixtures.form())).revision()).isNotEqualTo(first);
     }

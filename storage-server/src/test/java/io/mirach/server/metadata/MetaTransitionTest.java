@@ -19,7 +19,10 @@ import io.mirach.model.PlacementGroupId;
 import io.mirach.model.StorageNode;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeOption;
+import io.mirach.model.VolumeOptions;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.server.TestRecords;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -65,7 +68,8 @@ class MetaTransitionTest {
                         form().metaGroupId(),
                         form().metaReplicas(),
                         form().nodes(),
-                        form().placementGroups());
+                        form().placementGroups(),
+                        Optional.empty());
         assertThat(refusal(formed, other)).isEqualTo(ErrorCode.ALREADY_INITIALISED);
     }
 
@@ -193,6 +197,9 @@ class MetaTransitionTest {
         assertThat(image(opened).volumes().get(VOLUME).strictReads()).isTrue();
         MetaState off = next(opened, new VolumeCommand.SetStrictReads(VOLUME, false));
         assertThat(image(off).volumes().get(VOLUME).strictReads()).isFalse();
+        VolumeOptions.Change relax =
+                VolumeOptions.Change.NONE.with(VolumeOption.STRICT_READS, false);
+        assertThat(next(opened, new VolumeCommand.SetOptions(VOLUME, relax))).isEqualTo(off);
         assertThat(refusal(next(off, new VolumeCommand.DeleteVolume(VOLUME)), on))
                 .isEqualTo(ErrorCode.NO_SUCH_VOLUME);
     }
@@ -237,13 +244,13 @@ class MetaTransitionTest {
         assertThat(
                         refusal(
                                 formed,
-                                new VolumeCommand.CreateVolume(
+                                TestRecords.createVolume(
                                         "x", 4097, 4 << 20, MetaFixtures.slots(), 0, false)))
                 .isEqualTo(ErrorCode.INVALID_ARGUMENT);
         assertThat(
                         refusal(
                                 formed,
-                                new VolumeCommand.CreateVolume(
+                                TestRecords.createVolume(
                                         "x",
                                         1 << 20,
                                         4 << 20,

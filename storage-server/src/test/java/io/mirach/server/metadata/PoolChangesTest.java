@@ -12,6 +12,7 @@ import io.mirach.model.VolumeLabels;
 import io.mirach.model.backup.Backup;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
+import io.mirach.server.TestRecords;
 import io.mirach.server.metadata.backup.BackupChange;
 import java.util.Collections;
 import java.util.List;
@@ -43,7 +44,7 @@ class PoolChangesTest {
     }
 
     private static MetaCommand create(String name, long sizeBytes) {
-        return new VolumeCommand.CreateVolume(name, sizeBytes, 4 << 20, SLOTS, 0, false);
+        return TestRecords.createVolume(name, sizeBytes, 4 << 20, SLOTS, 0, false);
     }
 
     private static MetaCommand limit(String project, String pool, long maxBytes) {
@@ -79,7 +80,7 @@ class PoolChangesTest {
         VolumeId old = new VolumeId(done(create("old", GIB)));
         done(new VolumeCommand.TrashVolume(old, false, 0, 1000));
         VolumeId db = new VolumeId(done(create("db", 3 * GIB)));
-        long snapshot = done(new SnapshotCommand.CreateSnapshot(db, "large", 0));
+        long snapshot = done(new SnapshotCommand.CreateSnapshot(db, "large", 0, false));
         done(limit);
         done(new VolumeCommand.ResizeVolume(db, 2 * GIB, true, false));
         done(new VolumeCommand.ResizeVolume(db, GIB / 2, true, false));
@@ -89,7 +90,7 @@ class PoolChangesTest {
                 List.of(
                         create("new", 1 << 20),
                         new VolumeCommand.ResizeVolume(db, GIB + 4096, false, false),
-                        new VolumeCommand.CloneVolume(db, snapshot, false, "clone", 3 * GIB, 0),
+                        TestRecords.cloneVolume(db, snapshot, false, "clone", 3 * GIB, 0),
                         new VolumeCommand.RestoreVolume(old, "old"),
                         new BackupCommand(
                                 new BackupChange.Follow(

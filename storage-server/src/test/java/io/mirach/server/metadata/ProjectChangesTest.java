@@ -9,8 +9,10 @@ import io.mirach.model.Project;
 import io.mirach.model.Protection;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeOptions;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
+import io.mirach.server.TestRecords;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -46,8 +48,9 @@ class ProjectChangesTest {
                                 4 << 20,
                                 MetaFixtures.slots(),
                                 0,
-                                false,
-                                new VolumeLabels(project, Map.of())));
+                                VolumeOptions.DEFAULT,
+                                new VolumeLabels(project, Map.of()),
+                                Optional.empty()));
         if (created.code() == ErrorCode.OK) {
             apply(new VolumeCommand.VolumeOpened(new VolumeId(created.id()))).orThrow();
         }
@@ -89,8 +92,8 @@ class ProjectChangesTest {
     void snapshotsCountOverAllVolumes() {
         create("a", GIB, "web").orThrow();
         create("b", GIB, "web").orThrow();
-        apply(new SnapshotCommand.CreateSnapshot(id("a"), "one", 0)).orThrow();
-        assertThat(apply(new SnapshotCommand.CreateSnapshot(id("b"), "one", 0)).code())
+        apply(new SnapshotCommand.CreateSnapshot(id("a"), "one", 0, false)).orThrow();
+        assertThat(apply(new SnapshotCommand.CreateSnapshot(id("b"), "one", 0, false)).code())
                 .isEqualTo(ErrorCode.OVER_QUOTA);
     }
 
@@ -163,7 +166,8 @@ class ProjectChangesTest {
     }
 
     private long snapshot(String volume) {
-        long taken = apply(new SnapshotCommand.CreateSnapshot(id(volume), "s", 0)).orThrow().id();
+        long taken =
+                apply(new SnapshotCommand.CreateSnapshot(id(volume), "s", 0, false)).orThrow().id();
         apply(new SnapshotCommand.LayerSealed(id(volume), taken)).orThrow();
         return taken;
     }
@@ -233,7 +237,7 @@ class ProjectChangesTest {
         limit("web", "{'maxTrashBytes': 0}");
         create("a", GIB, "web").orThrow();
         long snapshot = snapshot("a");
-        apply(new VolumeCommand.CloneVolume(id("a"), snapshot, false, "b", GIB, 0)).orThrow();
+        apply(TestRecords.cloneVolume(id("a"), snapshot, false, "b", GIB, 0)).orThrow();
         MetaCommand deferred = new SnapshotCommand.DeleteSnapshotDeferred(id("a"), snapshot, 0);
         assertThat(apply(deferred).code()).isEqualTo(ErrorCode.OVER_QUOTA);
         assertThat(apply(new VolumeCommand.TrashVolumeDeferred(id("a"), true, 0, 0)).code())

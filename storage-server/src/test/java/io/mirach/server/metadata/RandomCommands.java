@@ -12,6 +12,8 @@ import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Pool;
 import io.mirach.model.Slot;
 import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeOption;
+import io.mirach.model.VolumeOptions;
 import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Role;
 import io.mirach.protocol.Json;
@@ -88,8 +90,18 @@ final class RandomCommands {
     private ObjectNode record(Class<?> type) {
         ObjectNode json = JSON.objectNode();
         for (RecordComponent component : type.getRecordComponents()) {
-            json.set(component.getName(), value(component.getGenericType()));
+            if (component.getType() == VolumeOptions.class) {
+                json.setAll(options());
+            } else {
+                json.set(component.getName(), value(component.getGenericType()));
+            }
         }
+        return json;
+    }
+
+    private ObjectNode options() {
+        ObjectNode json = JSON.objectNode();
+        VolumeOption.ALL.forEach(option -> json.set(option.name(), value(option.type())));
         return json;
     }
 
@@ -154,6 +166,8 @@ final class RandomCommands {
             JsonSubTypes.Type kind = all[random.nextInt(all.length)];
             return record(kind.value())
                     .put(type.getAnnotation(JsonTypeInfo.class).property(), kind.name());
+        } else if (type == VolumeOptions.Change.class) {
+            return options();
         } else if (type.isRecord()) {
             return record(type);
         }

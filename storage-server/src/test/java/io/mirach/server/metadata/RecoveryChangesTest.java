@@ -97,7 +97,7 @@ class RecoveryChangesTest {
         VolumeId volume = new VolumeId(1);
         apply(MetaFixtures.create("vm1")).orThrow();
         apply(new VolumeCommand.VolumeOpened(volume)).orThrow();
-        apply(new SnapshotCommand.CreateSnapshot(volume, "monday", 0)).orThrow();
+        apply(new SnapshotCommand.CreateSnapshot(volume, "monday", 0, false)).orThrow();
         long snapshot = onlySnapshot(volume).id();
         apply(new SnapshotCommand.LayerSealed(volume, snapshot)).orThrow();
         apply(new SnapshotCommand.RecordDigest(volume, snapshot, "before")).orThrow();

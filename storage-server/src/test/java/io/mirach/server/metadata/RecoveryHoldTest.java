@@ -17,6 +17,7 @@ import io.mirach.model.VolumeId;
 import io.mirach.model.trust.Caller;
 import io.mirach.model.trust.Role;
 import io.mirach.protocol.Json;
+import io.mirach.server.TestRecords;
 import io.mirach.server.admin.backup.BackupDesk;
 import io.mirach.server.admin.backup.ChainAdmin;
 import io.mirach.server.admin.backup.FollowerAdmin;
@@ -212,7 +213,7 @@ class RecoveryHoldTest {
 
     @Test
     void aSnapshotThatComesBackDoesNotReclaimAReusedName() {
-        site.log(new SnapshotCommand.CreateSnapshot(db, "gold", 0)).orThrow();
+        site.log(new SnapshotCommand.CreateSnapshot(db, "gold", 0, false)).orThrow();
         site.settle();
         site.log(new VolumeCommand.TrashVolumeKeepingSnapshots(db, site.nowMs, 0)).orThrow();
         site.log(new SnapshotCommand.DeleteSnapshot(db, site.snapshots(db).get(0), 0)).orThrow();
@@ -230,7 +231,7 @@ class RecoveryHoldTest {
         recover(kind);
         long created =
                 site.log(
-                                new VolumeCommand.CreateVolume(
+                                TestRecords.createVolume(
                                         "restored",
                                         1 << 30,
                                         4 << 20,

@@ -39,7 +39,7 @@ class RetentionChangesTest {
     }
 
     private long take(String name) {
-        long id = apply(new SnapshotCommand.CreateSnapshot(ID, name, 0)).orThrow().id();
+        long id = apply(new SnapshotCommand.CreateSnapshot(ID, name, 0, false)).orThrow().id();
         apply(new SnapshotCommand.LayerSealed(ID, id)).orThrow();
         return id;
     }
@@ -76,7 +76,7 @@ class RetentionChangesTest {
 
     @Test
     void aSnapshotThatIsBeingTakenIsNotDeletedAndOneGivenUpLeavesAfterItsSeals() {
-        long one = apply(new SnapshotCommand.CreateSnapshot(ID, "one", 0)).orThrow().id();
+        long one = apply(new SnapshotCommand.CreateSnapshot(ID, "one", 0, false)).orThrow().id();
         assertThat(delete(one, 0)).isEqualTo(ErrorCode.SNAPSHOT_NOT_READY);
         apply(new SnapshotCommand.AbortSnapshot(ID, one)).orThrow();
         assertThat(image().unneededSnapshots(volume())).as("seals may come yet").isEmpty();

@@ -29,7 +29,7 @@ class RevisionsTest {
         succeed(Tenancy.project("red"));
         succeed(Tenancy.create("vm", "red"));
         succeed(new NodeCommand.AddGateway(MetaFixtures.nvmeGateway("a")));
-        snapshot = succeed(new SnapshotCommand.CreateSnapshot(VM, "old", 1));
+        snapshot = succeed(new SnapshotCommand.CreateSnapshot(VM, "old", 1, false));
     }
 
     private MetaReply log(MetaCommand command) {
@@ -133,7 +133,7 @@ class RevisionsTest {
         succeed(ORDER);
         MetaCommand withdrawal = asOfNow(WITHDRAW);
         succeed(MetaFixtures.takeOver(cluster.image().accessTo(VM), HOST, "a"));
-        succeed(new SnapshotCommand.CreateSnapshot(VM, "new", 2));
+        succeed(new SnapshotCommand.CreateSnapshot(VM, "new", 2, false));
         assertThat(log(asOfNow(rollBack())).code()).isEqualTo(ErrorCode.VOLUME_IN_USE);
         assertThat(log(withdrawal).code()).isEqualTo(OK);
     }

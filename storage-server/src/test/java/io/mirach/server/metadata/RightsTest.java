@@ -29,6 +29,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
 import io.mirach.testing.Rounds;
+import io.mirach.server.TestRecords;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -247,10 +248,11 @@ class RightsTest {
     @Test
     void aRefusalNamesNoCloneOfAnotherProject() {
         Caller tenant = join("token", grant(Role.PROJECT_USER, "rita", "red"));
-        long snapshot = cluster.order(tenant, new SnapshotCommand.CreateSnapshot(VM, "s", 1)).id();
+        long snapshot =
+                cluster.order(tenant, new SnapshotCommand.CreateSnapshot(VM, "s", 1, false)).id();
         asRoot(
                 new SnapshotCommand.LayerSealed(VM, snapshot),
-                new VolumeCommand.CloneVolume(VM, snapshot, false, "secret", 1 << 20, 1),
+                TestRecords.cloneVolume(VM, snapshot, false, "secret", 1 << 20, 1),
                 move(new VolumeId(2), "blue"));
 
         MetaReply refusal =

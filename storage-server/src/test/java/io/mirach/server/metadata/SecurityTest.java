@@ -12,9 +12,13 @@ import io.mirach.model.trust.Sha256;
 import io.mirach.model.trust.Trust;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
+import io.mirach.server.metadata.trust.Authority;
+import io.mirach.server.metadata.trust.Invitation;
+import io.mirach.server.metadata.trust.Security;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -29,7 +33,7 @@ class SecurityTest {
             Security.of(
                     new UUID(1, 1),
                     true,
-                    new Authority("certificates", "", "PRIVATE"),
+                    new Authority("certificates", "", "PRIVATE", Optional.empty()),
                     Map.of(Sha256.ofText("node"), Grant.ofNode("node-1")));
 
     private MetaState state =
@@ -149,7 +153,8 @@ class SecurityTest {
                         new TrustCommand.Redeem(CODE, KEY, "node-2", 1),
                         new TrustCommand.Certified(KEY, new Security.Issued("ca", 9)),
                         MetaFixtures.create("vm"),
-                        new TrustCommand.Rotate(new Authority("next", "chain", "PRIVATE too")),
+                        new TrustCommand.Rotate(
+                                new Authority("next", "chain", "PRIVATE too", Optional.empty())),
                         new AuditCommand.Delivered(2),
                         new TrustCommand.Revoke("node", "node-2"),
                         new TrustCommand.SetClosed(false))) {

@@ -64,7 +64,7 @@ class SizeChangesTest {
                 .as("placement groups may admit it still")
                 .isEqualTo(ErrorCode.VOLUME_IN_USE);
         apply(admitted(1, state.image().orElseThrow().accessTo(ID).admissionVersion()));
-        apply(new SnapshotCommand.CreateSnapshot(ID, "one", 0)).orThrow();
+        apply(new SnapshotCommand.CreateSnapshot(ID, "one", 0, false)).orThrow();
         assertThat(resize(GIB / 2, true).code())
                 .as("placement groups may have the old head still")
                 .isEqualTo(ErrorCode.VOLUME_NOT_READY);
@@ -78,7 +78,7 @@ class SizeChangesTest {
     void nobodyUsesAVolumeThatIsBeingCut() {
         resize(GIB / 2, true).orThrow();
         assertThat(apply(attach(1, "gw", "proof")).code()).isEqualTo(ErrorCode.VOLUME_NOT_READY);
-        assertThat(apply(new SnapshotCommand.CreateSnapshot(ID, "one", 0)).code())
+        assertThat(apply(new SnapshotCommand.CreateSnapshot(ID, "one", 0, false)).code())
                 .isEqualTo(ErrorCode.VOLUME_NOT_READY);
         assertThat(resize(GIB, false).code()).isEqualTo(ErrorCode.VOLUME_NOT_READY);
         apply(new VolumeCommand.VolumeResized(ID, 1)).orThrow();

@@ -45,7 +45,7 @@ class SnapshotChangesTest {
     }
 
     private static MetaCommand take(String name) {
-        return new SnapshotCommand.CreateSnapshot(ID, name, 5000);
+        return new SnapshotCommand.CreateSnapshot(ID, name, 5000, false);
     }
 
     private void attachShared(String gateway) {
@@ -204,7 +204,9 @@ class SnapshotChangesTest {
         apply(new SnapshotCommand.LayerSealed(ID, SNAPSHOT)).orThrow();
         assertThat(apply(take("one")).code()).isEqualTo(ErrorCode.SNAPSHOT_EXISTS);
         assertThat(apply(take("One")).code()).isEqualTo(ErrorCode.INVALID_ARGUMENT);
-        assertThat(apply(new SnapshotCommand.CreateSnapshot(new VolumeId(9), "one", 0)).code())
+        assertThat(
+                        apply(new SnapshotCommand.CreateSnapshot(new VolumeId(9), "one", 0, false))
+                                .code())
                 .isEqualTo(ErrorCode.NO_SUCH_VOLUME);
         assertThat(apply(take("two")).code()).isEqualTo(ErrorCode.OK);
     }

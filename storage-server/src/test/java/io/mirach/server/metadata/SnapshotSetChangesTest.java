@@ -123,7 +123,7 @@ class SnapshotSetChangesTest {
 
     @Test
     void ifOneVolumeCannotTakePartThereIsNoSnapshotOfAny() {
-        apply(new SnapshotCommand.CreateSnapshot(LOG, "night", 0)).orThrow();
+        apply(new SnapshotCommand.CreateSnapshot(LOG, "night", 0, false)).orThrow();
         assertThat(take("other", DATA, LOG).code()).isEqualTo(ErrorCode.SNAPSHOT_NOT_READY);
         sealed(LOG);
         MetaReply exists = take("night", DATA, LOG);
@@ -189,7 +189,7 @@ class SnapshotSetChangesTest {
 
     @Test
     void whatWasWrittenBeforeThereWereSetsIsOfNone() throws Exception {
-        apply(new SnapshotCommand.CreateSnapshot(DATA, "one", 0)).orThrow();
+        apply(new SnapshotCommand.CreateSnapshot(DATA, "one", 0, false)).orThrow();
         ObjectNode json = Json.mapper().valueToTree(volume(DATA));
         ((ObjectNode) json.get("snapshots").get(0)).remove("set");
         assertThat(Json.mapper().treeToValue(json, Volume.class)).isEqualTo(volume(DATA));

@@ -43,7 +43,7 @@ class StandbyChangesTest {
                                         Attachment.Mode.READ_ONLY,
                                         true,
                                         "gw1"),
-                                new SnapshotCommand.CreateSnapshot(copy, "half", 0),
+                                new SnapshotCommand.CreateSnapshot(copy, "half", 0, false),
                                 new VolumeCommand.ResizeVolume(copy, 1 << 20, true, false),
                                 new VolumeCommand.TrashVolume(copy, true, 0, 1)))
                 .allSatisfy(

@@ -8,11 +8,13 @@ import io.mirach.model.Export;
 import io.mirach.model.Project;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeOptions;
 import io.mirach.model.trust.Caller;
 import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Role;
 import io.mirach.model.trust.Sha256;
 import io.mirach.model.trust.Trust;
+import io.mirach.server.metadata.trust.Invitation;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -103,8 +105,9 @@ final class Tenancy {
                 4 << 20,
                 MetaFixtures.slots(),
                 1,
-                false,
-                new VolumeLabels(project, Map.of()));
+                VolumeOptions.DEFAULT,
+                new VolumeLabels(project, Map.of()),
+                Optional.empty());
     }
 
     static MetaCommand move(VolumeId volume, String project) {

@@ -39,7 +39,7 @@ class TrashChangesTest {
         trash(5000).orThrow();
         assertThat(image().volumeNamed("vm1")).isEmpty();
         assertThat(apply(attach(1, "gw", "proof")).code()).isEqualTo(ErrorCode.NO_SUCH_VOLUME);
-        assertThat(apply(new SnapshotCommand.CreateSnapshot(ID, "one", 0)).code())
+        assertThat(apply(new SnapshotCommand.CreateSnapshot(ID, "one", 0, false)).code())
                 .isEqualTo(ErrorCode.NO_SUCH_VOLUME);
         assertThat(apply(new VolumeCommand.SetStrictReads(ID, true)).code())
                 .isEqualTo(ErrorCode.NO_SUCH_VOLUME);
@@ -48,7 +48,7 @@ class TrashChangesTest {
 
     @Test
     void whatIsUsedOrHasSnapshotsIsNotThrownAway() {
-        apply(new SnapshotCommand.CreateSnapshot(ID, "one", 0)).orThrow();
+        apply(new SnapshotCommand.CreateSnapshot(ID, "one", 0, false)).orThrow();
         assertThat(trash(0).code()).isEqualTo(ErrorCode.HAS_SNAPSHOTS);
         apply(attach(1, "gw", "proof")).orThrow();
         assertThat(apply(new VolumeCommand.TrashVolume(ID, true, 0, WEEK_MS)).code())

@@ -37,6 +37,7 @@ import io.mirach.raft.Members;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.raft.RoleChange;
 import io.mirach.server.InProcessCluster;
+import io.mirach.server.TestRecords;
 import io.mirach.server.chunk.HeldVolumes;
 import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.cluster.ClusterService;
@@ -77,6 +78,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
@@ -235,9 +237,9 @@ class ClusterAtRestTest {
                                     dir, status(group, leader, leader.equals(dir), voters)));
                 });
         NodeHeartbeat.DirUsage usage =
-                new NodeHeartbeat.DirUsage(
+                TestRecords.dirUsage(
                         dir, "/d", 1 << 30, passedMs, OptionalLong.of(1), 1 << 29, Room.AMPLE, 1);
-        return new NodeHeartbeat(node, List.of(usage), reports, List.of());
+        return TestRecords.heartbeat(node, List.of(usage), reports, List.of());
     }
 
     private static ReplicaStatus status(UUID group, UUID leader, boolean leads, Set<UUID> voters) {
@@ -254,7 +256,10 @@ class ClusterAtRestTest {
                 0,
                 voters.stream()
                         .filter(voter -> leads && !voter.equals(leader))
-                        .map(voter -> new ReplicaStatus.Follower(voter, 100, 1, false))
+                        .map(
+                                voter ->
+                                        new ReplicaStatus.Follower(
+                                                voter, 100, 1, false, Optional.empty()))
                         .toList(),
                 new Members(voters, Set.of(), false),
                 1);
@@ -292,11 +297,21 @@ class ClusterAtRestTest {
         if (passedMs % 5000 == 0) {
             leader.hear(
                     Opcode.REGISTER_GATEWAY,
-                    new RegisterGateway(MetaFixtures.gateway("gw1"), List.of()));
+                    new RegisterGateway(
+                            MetaFixtures.gateway("gw1"),
+                            List.of(),
+                            Optional.empty(),
+                            ClusterLevel.TOLD,
+                            OptionalInt.empty(),
+                            Optional.empty(),
+                            Optional.empty()));
             leader.hear(
                     Opcode.RENEW_ATTACHMENTS,
                     new RenewAttachments(
-                            "gw1", "secret", List.of(new RenewAttachments.Held(VM1, epoch))));
+                            "gw1",
+                            "secret",
+                            List.of(new RenewAttachments.Held(VM1, epoch)),
+                            ClusterLevel.TOLD));
         }
         List<Step> steps = leader.leadership.plan(image(), Optional.empty());
         steps.forEach(this::take);
@@ -312,7 +327,14 @@ class ClusterAtRestTest {
         log.log(new VolumeCommand.VolumeOpened(VM1)).orThrow();
         leader.hear(
                 Opcode.REGISTER_GATEWAY,
-                new RegisterGateway(MetaFixtures.gateway("gw1"), List.of()));
+                new RegisterGateway(
+                        MetaFixtures.gateway("gw1"),
+                        List.of(),
+                        Optional.empty(),
+                        ClusterLevel.TOLD,
+                        OptionalInt.empty(),
+                        Optional.empty(),
+                        Optional.empty()));
         log.log(
                         new AccessCommand.SetExport(
                                 new Export(VM1, "gw1", Attachment.Mode.READ_WRITE, 0),
@@ -348,7 +370,9 @@ class ClusterAtRestTest {
                                                 "h",
                                                 "secret",
                                                 false,
-                                                0),
+                                                0,
+                                                ClusterLevel.TOLD,
+                                                Optional.empty()),
                                         ByteBufAllocator.DEFAULT))
                         .thenAccept(ByteBuf::release);
         Epoch epoch = image().accessTo(VM1).heldBy("gw1").orElseThrow().epoch();

@@ -2,6 +2,7 @@ package io.mirach.server.placement;
 
 import io.mirach.model.ClusterImage;
 import io.mirach.model.VolumeId;
+import io.mirach.server.TestRecords;
 import io.mirach.server.cluster.observation.NodeHeartbeat;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.MetaFixtures;
@@ -23,7 +24,7 @@ public final class ManySnapshots {
 
     public static void hearSmallNode(NodeObservations seen, MetaState state) {
         seen.heard(
-                new NodeHeartbeat(
+                TestRecords.heartbeat(
                                 state.image().orElseThrow().nodes().get("node-1"),
                                 List.of(),
                                 List.of(),
@@ -46,7 +47,8 @@ public final class ManySnapshots {
             for (int i = 0; i < 20; i++) {
                 state =
                         MetaTransition.apply(
-                                        state, new SnapshotCommand.CreateSnapshot(id, "s" + i, 0))
+                                        state,
+                                        new SnapshotCommand.CreateSnapshot(id, "s" + i, 0, false))
                                 .next();
                 var sealing = state.image().orElseThrow().volumes().get(id).sealing().orElseThrow();
                 state =

@@ -13,6 +13,7 @@ import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Pool;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.MirachException;
+import io.mirach.server.TestRecords;
 import io.mirach.server.metadata.GroupCommand;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaFixtures;
@@ -67,6 +68,7 @@ class PlacementDriverTest {
                 List.of(),
                 Map.of(),
                 slow,
+                DiskSight.NONE,
                 0);
     }
 
@@ -98,7 +100,7 @@ class PlacementDriverTest {
         MetaCommand[] taken = {
             create("vm1"),
             new VolumeCommand.VolumeOpened(VOLUME),
-            new SnapshotCommand.CreateSnapshot(VOLUME, "one", 0),
+            new SnapshotCommand.CreateSnapshot(VOLUME, "one", 0, false),
             new SnapshotCommand.LayerSealed(VOLUME, 1),
             new SnapshotCommand.DeleteSnapshot(VOLUME, 1, 0)
         };
@@ -130,9 +132,9 @@ class PlacementDriverTest {
         MetaCommand[] cloned = {
             create("vm1"),
             new VolumeCommand.VolumeOpened(VOLUME),
-            new SnapshotCommand.CreateSnapshot(VOLUME, "one", 0),
+            new SnapshotCommand.CreateSnapshot(VOLUME, "one", 0, false),
             new SnapshotCommand.LayerSealed(VOLUME, 1),
-            new VolumeCommand.CloneVolume(VOLUME, 1, false, "vm2", 1 << 30, 0)
+            TestRecords.cloneVolume(VOLUME, 1, false, "vm2", 1 << 30, 0)
         };
         assertThat(plan(image(cloned))).containsExactly("open v2");
         MetaCommand[] flattened = Arrays.copyOf(cloned, cloned.length + 2);

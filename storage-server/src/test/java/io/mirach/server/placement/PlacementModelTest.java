@@ -83,7 +83,8 @@ class PlacementModelTest {
                         MetaFixtures.META_GROUP,
                         new ReplicaSet(1, meta),
                         all,
-                        placed));
+                        placed,
+                        Optional.empty()));
         for (PlacementGroup group : image().placementGroups().values()) {
             log(new GroupCommand.ActivateGroup(group.id()));
             open(group.raftGroupId(), group.replicaSet());

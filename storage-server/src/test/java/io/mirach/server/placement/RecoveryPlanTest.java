@@ -61,6 +61,7 @@ class RecoveryPlanTest {
                                 new ClusterSight.Held(dir(3), BEFORE)),
                         Map.of(),
                         Set.of(),
+                        DiskSight.NONE,
                         0);
         return WholePlan.of(image, sight).stream().map(Step::key).toList();
     }

@@ -50,6 +50,7 @@ class SurvivalTest {
                 List.of(),
                 Map.of(),
                 Set.of(),
+                DiskSight.NONE,
                 0);
     }
 

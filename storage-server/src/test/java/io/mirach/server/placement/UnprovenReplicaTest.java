@@ -79,6 +79,7 @@ class UnprovenReplicaTest {
                 List.of(),
                 Map.of(),
                 slow,
+                DiskSight.NONE,
                 0);
     }
 

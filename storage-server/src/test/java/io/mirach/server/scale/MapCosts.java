@@ -35,6 +35,8 @@ import io.mirach.server.metadata.AccessCommand;
 import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.SnapshotCommand;
+import io.mirach.server.metadata.audit.AuditLog;
+import io.mirach.server.metadata.backup.Backups;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.io.IOException;
@@ -154,7 +156,11 @@ public final class MapCosts {
                                 .withProjects(Map.of(full.name(), full))),
                 new MetaState.Counters(volumes + 1, (SNAPSHOTS + 1L) * volumes + 1, 1, 1),
                 formed.level(),
-                Map.of());
+                Map.of(),
+                Optional.empty(),
+                AuditLog.EMPTY,
+                Optional.empty(),
+                Backups.NONE);
     }
 
     private void measure() throws Exception {

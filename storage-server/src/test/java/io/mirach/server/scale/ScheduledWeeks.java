@@ -13,9 +13,12 @@ import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeLabels;
 import io.mirach.model.VolumeTable;
+import io.mirach.server.TestRecords;
 import io.mirach.server.metadata.BusyMap;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.VolumeCommand;
+import io.mirach.server.metadata.audit.AuditLog;
+import io.mirach.server.metadata.backup.Backups;
 import io.mirach.server.placement.SlotAssignment;
 import io.mirach.server.placement.Step;
 import io.mirach.server.placement.VolumeAgenda;
@@ -95,7 +98,7 @@ public final class ScheduledWeeks {
         for (int number = 1; number <= volumes; number++) {
             long id =
                     map.log(
-                                    new VolumeCommand.CreateVolume(
+                                    TestRecords.createVolume(
                                             "vm-" + number,
                                             100L << 30,
                                             Volume.DEFAULT_EXTENT_BYTES,
@@ -131,6 +134,10 @@ public final class ScheduledWeeks {
                 Optional.of(map.image().with(untold)),
                 map.state().counters(),
                 formed.level(),
-                Map.of());
+                Map.of(),
+                Optional.empty(),
+                AuditLog.EMPTY,
+                Optional.empty(),
+                Backups.NONE);
     }
 }

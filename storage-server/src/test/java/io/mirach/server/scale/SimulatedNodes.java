@@ -22,6 +22,7 @@ import io.mirach.protocol.Opcode;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.Members;
 import io.mirach.raft.ReplicaStatus;
+import io.mirach.server.TestRecords;
 import io.mirach.server.cluster.MetaGroup;
 import io.mirach.server.cluster.StoredBytes;
 import io.mirach.server.cluster.map.ClusterMap;
@@ -95,7 +96,8 @@ final class SimulatedNodes implements AutoCloseable {
                                                                             new StoredBytes.OfGroup(
                                                                                     group,
                                                                                     List.of()))
-                                                            .toList()),
+                                                            .toList(),
+                                                    Optional.empty()),
                                             ByteBufAllocator.DEFAULT));
                         });
         for (int i = 0; i < count; i++) {
@@ -228,12 +230,12 @@ final class SimulatedNodes implements AutoCloseable {
 
     private NodeHeartbeat heartbeat(StorageNode node, List<PlacementGroup> groups) {
         long index = written ? System.currentTimeMillis() / 100 : 100;
-        return new NodeHeartbeat(
+        return TestRecords.heartbeat(
                 node,
                 node.dataDirs().stream()
                         .map(
                                 dir ->
-                                        new NodeHeartbeat.DirUsage(
+                                        TestRecords.dirUsage(
                                                 dir.id(),
                                                 "/disks/1",
                                                 1L << 43,
@@ -267,7 +269,10 @@ final class SimulatedNodes implements AutoCloseable {
                         0,
                         voters.stream()
                                 .filter(voter -> leads && !voter.equals(dir))
-                                .map(voter -> new ReplicaStatus.Follower(voter, index, 1, false))
+                                .map(
+                                        voter ->
+                                                new ReplicaStatus.Follower(
+                                                        voter, index, 1, false, Optional.empty()))
                                 .toList(),
                         new Members(Set.copyOf(voters), Set.of(), false),
                         1));

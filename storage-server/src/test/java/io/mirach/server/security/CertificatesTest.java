@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mirach.model.trust.Grant;
-import io.mirach.server.metadata.Authority;
+import io.mirach.server.metadata.trust.Authority;
 import io.mirach.tls.Pem;
 import java.security.cert.X509Certificate;
 import java.time.Duration;

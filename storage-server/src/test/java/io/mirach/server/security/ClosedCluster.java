@@ -21,6 +21,7 @@ import io.mirach.model.trust.Trust;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.server.InProcessCluster;
+import io.mirach.server.NodeDraft;
 import io.mirach.server.node.config.SecurityConfig;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.JoinCode;
@@ -64,10 +65,15 @@ final class ClosedCluster implements AutoCloseable {
                         count,
                         1,
                         config ->
-                                config.with(
-                                        new SecurityConfig(
-                                                Optional.of(folder.resolve(config.name())),
-                                                syslog))));
+                                NodeDraft.edited(
+                                        config,
+                                        draft ->
+                                                draft.security =
+                                                        new SecurityConfig(
+                                                                Optional.of(
+                                                                        folder.resolve(
+                                                                                config.name())),
+                                                                syslog))));
         nodes.startAll();
         List<String> codes = atSocket(0).found(new FoundRequest(3, 3)).codes();
         assertThat(atSocket(1).joinNode(new NodeJoinRequest(codes.get(0))).missingNodes())

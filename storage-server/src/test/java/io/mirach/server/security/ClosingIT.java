@@ -25,6 +25,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Opcode;
 import io.mirach.server.InProcessCluster;
 import io.mirach.server.NodeCaller;
+import io.mirach.server.NodeDraft;
 import io.mirach.server.metadata.TrustCommand;
 import io.mirach.server.node.config.SecurityConfig;
 import io.mirach.tls.Credentials;
@@ -60,10 +61,15 @@ class ClosingIT {
                 nodes.reconfigure(
                         node,
                         config ->
-                                config.with(
-                                        new SecurityConfig(
-                                                Optional.of(folder.resolve(config.name())),
-                                                Optional.empty())));
+                                NodeDraft.edited(
+                                        config,
+                                        draft ->
+                                                draft.security =
+                                                        new SecurityConfig(
+                                                                Optional.of(
+                                                                        folder.resolve(
+                                                                                config.name())),
+                                                                Optional.empty())));
                 nodes.start(node);
             }
             nodes.awaitHealthy();

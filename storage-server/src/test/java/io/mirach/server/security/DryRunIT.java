@@ -3,6 +3,7 @@ package io.mirach.server.security;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.io.InputStream;
 import io.mirach.admin.DiskClient;
 import io.mirach.admin.DryRunRequest;
 import io.mirach.admin.DryRunRequest.Call;
@@ -279,7 +280,7 @@ class DryRunIT {
                         Map.of("MIRACH_ENDPOINT", "unix:" + cluster.socket(sent++ % 3)),
                         folder,
                         false,
-                        CliClock.system());
+                        CliClock.system(), InputStream.nullInputStream());
         for (String line : List.of(command + " --dry-run", command)) {
             StringWriter text = new StringWriter();
             var cli =

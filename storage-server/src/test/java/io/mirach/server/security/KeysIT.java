@@ -31,8 +31,9 @@ import io.mirach.model.trust.Trust;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.raft.LoopbackPorts;
+import io.mirach.server.NodeDraft;
 import io.mirach.server.StorageServer;
-import io.mirach.server.metadata.Authority;
+import io.mirach.server.metadata.trust.Authority;
 import io.mirach.server.node.config.SecurityConfig;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.Keyring;
@@ -267,7 +268,11 @@ class KeysIT {
                         codeOf(
                                 () ->
                                         StorageServer.start(
-                                                cluster.nodes.config(2).with(SecurityConfig.NONE),
+                                                NodeDraft.edited(
+                                                        cluster.nodes.config(2),
+                                                        draft ->
+                                                                draft.security =
+                                                                        SecurityConfig.NONE),
                                                 (what, cause) -> {})))
                 .isEqualTo(ErrorCode.INVALID_CONFIG);
         cluster.nodes.start(2);
@@ -438,7 +443,12 @@ class KeysIT {
 
     private int mirach(String... words) {
         return MirachCli.commandLine(
-                        new CliContext(Map.of(), folder, false, CliClock.system()),
+                        new CliContext(
+                                Map.of(),
+                                folder,
+                                false,
+                                CliClock.system(),
+                                InputStream.nullInputStream()),
                         MirachCli.installed())
                 .execute(words);
     }

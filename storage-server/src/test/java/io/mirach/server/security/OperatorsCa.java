@@ -1,6 +1,6 @@
 package io.mirach.server.security;
 
-import io.mirach.server.metadata.Authority;
+import io.mirach.server.metadata.trust.Authority;
 import io.mirach.tls.Pem;
 import java.math.BigInteger;
 import java.security.KeyPair;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Role;
-import io.mirach.server.metadata.Authority;
+import io.mirach.server.metadata.trust.Authority;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.Keyring;
 import io.mirach.tls.Pem;

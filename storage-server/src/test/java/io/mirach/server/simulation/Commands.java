@@ -24,7 +24,7 @@ final class Commands {
                     form-cluster add-node node-joined set-duty drain-disk remove-disk set-pool
                     set-levelling add-groups resize-meta-group move-replica end-move prefer-leader
                     activate-group recover-group group-recovered discard-replaced order-scrub
-                    scrubbed replica-rebuilt note-proof create-volume set-strict-reads
+                    scrubbed replica-rebuilt note-proof create-volume set-volume-options
                     set-io-limits set-labels set-schedule resize-volume volume-resized
                     volume-opened trash-volume trash-volume-keeping-snapshots about-volume
                     restore-volume purge-volume delete-volume delete-volume-and-snapshots
@@ -36,7 +36,7 @@ final class Commands {
                     stock-taken recovery-checked
                     """);
 
-    /** They need HTTP, keys, a gateway process or a backup store. */
+    /** They need HTTP, keys, a gateway process, a backup store or an older level. */
     static final Set<String> NOT_SIMULATED =
             words(
                     """
@@ -45,7 +45,7 @@ final class Commands {
                     set-export-keeping-mode remove-export order-host withdraw-host take-over
                     add-gateway remove-gateway evict-gateway backups secure set-closed invite
                     redeem add-token add-client enrol-gateway renew-token revoke-access rotate-ca
-                    certified ordered checked-order noted refused audit-delivered
+                    certified ordered checked-order noted refused audit-delivered set-strict-reads
                     """);
 
     private static final Pattern NAME = Pattern.compile("\"command\":\"([^\"]+)\"");

@@ -116,8 +116,10 @@ class ChunkStoreTest {
             batch.putBlock(layer, 257, 0x01020304, data, 0);
             batch.putDamagedBlock(layer, 258, 0x01020304, data, 0);
             batch.putZeroMarker(layer, 259);
-            batch.putVolume(new VolumeRecord(volume, layer, 65536, 1 << 20, 5));
-            batch.putLayer(new LayerRecord(layer, volume, Optional.of(new LayerId(99)), true));
+            batch.putVolume(new VolumeRecord(volume, layer, 65536, 1 << 20, 5, 0));
+            batch.putLayer(
+                    new LayerRecord(
+                            layer, volume, Optional.of(new LayerId(99)), true, Optional.empty()));
             batch.putSnapshot(new SnapshotRecord(volume, 8, layer));
             batch.putAdmission(
                     new AdmissionRecord(

@@ -166,7 +166,7 @@ class ClusterWatchTest {
     }
 
     private static ReplicaStatus.Follower silentFor(int node, long ms) {
-        return new ReplicaStatus.Follower(MetaFixtures.dir(node), 9, ms, false);
+        return new ReplicaStatus.Follower(MetaFixtures.dir(node), 9, ms, false, Optional.empty());
     }
 
     @Test

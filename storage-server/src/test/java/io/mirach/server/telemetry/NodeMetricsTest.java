@@ -12,6 +12,7 @@ import io.mirach.protocol.Opcode;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.Members;
 import io.mirach.raft.ReplicaStatus;
+import io.mirach.server.TestRecords;
 import io.mirach.server.cluster.observation.NodeHeartbeat;
 import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.store.space.Room;
@@ -108,7 +109,7 @@ class NodeMetricsTest {
                                         replica(new UUID(3, 2), ReplicaStatus.Role.LEADER)
                                                 .with(
                                                         new NodeHeartbeat.Damage(
-                                                                3, 5, Optional.empty()))
+                                                                3, 5, Optional.empty(), List.of()))
                                                 .withUnmerged(8192),
                                         NodeHeartbeat.ReplicaReport.lost(
                                                 MetaFixtures.dir(1),
@@ -116,7 +117,7 @@ class NodeMetricsTest {
                                                 "entry 5 is damaged")),
                                 image,
                                 List.of(
-                                        new NodeHeartbeat.DirUsage(
+                                        TestRecords.dirUsage(
                                                 MetaFixtures.dir(1),
                                                 "/a \"b\"\\c",
                                                 9,

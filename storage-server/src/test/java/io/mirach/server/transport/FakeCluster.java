@@ -397,15 +397,18 @@ final class FakeCluster implements AutoCloseable {
 
     private synchronized MapUpdate updateFrom(long known) {
         if (image.version() <= known) {
-            return new MapUpdate(image.version(), Optional.empty(), Optional.empty());
+            return new MapUpdate(
+                    image.version(), Optional.empty(), Optional.empty(), Optional.empty());
         }
         ClusterImage from = history.get(known);
         return from == null
-                ? new MapUpdate(image.version(), Optional.of(image), Optional.empty())
+                ? new MapUpdate(
+                        image.version(), Optional.of(image), Optional.empty(), Optional.empty())
                 : new MapUpdate(
                         image.version(),
                         Optional.empty(),
-                        Optional.of(ClusterDelta.between(from, image)));
+                        Optional.of(ClusterDelta.between(from, image)),
+                        Optional.empty());
     }
 
     private ClusterImage firstImage(long volumeBytes) {

@@ -341,7 +341,12 @@ class NativeServerTest {
             try (Socket peer = silent.accept()) {
                 ByteBuf hello =
                         JsonBody.encode(
-                                new Hello(1, Optional.of(CLUSTER), "silent"),
+                                new Hello(
+                                        1,
+                                        Optional.of(CLUSTER),
+                                        "silent",
+                                        Optional.empty(),
+                                        Optional.empty()),
                                 UnpooledByteBufAllocator.DEFAULT);
                 peer.getOutputStream()
                         .write(
@@ -383,7 +388,12 @@ class NativeServerTest {
         Random random = new Random(seed);
         ByteBuf hello =
                 JsonBody.encode(
-                        new Hello(1, Optional.of(CLUSTER), "noise"),
+                        new Hello(
+                                1,
+                                Optional.of(CLUSTER),
+                                "noise",
+                                Optional.empty(),
+                                Optional.empty()),
                         UnpooledByteBufAllocator.DEFAULT);
         byte[] helloBody = ByteBufUtil.getBytes(hello);
         hello.release();

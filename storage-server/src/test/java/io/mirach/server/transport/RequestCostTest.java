@@ -45,7 +45,13 @@ class RequestCostTest {
                     waiting.add(body);
                     return new CompletableFuture<>();
                 };
-        Hello hello = new Hello(Frame.PROTOCOL_VERSION, Optional.empty(), "test");
+        Hello hello =
+                new Hello(
+                        Frame.PROTOCOL_VERSION,
+                        Optional.empty(),
+                        "test",
+                        Optional.empty(),
+                        Optional.empty());
         RequestRoutes routes =
                 new RequestRoutes(
                         Map.of(Opcode.WRITE, hold, Opcode.ZERO, hold, Opcode.BLOCK_STATUS, hold),

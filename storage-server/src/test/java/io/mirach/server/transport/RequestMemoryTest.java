@@ -199,7 +199,13 @@ class RequestMemoryTest {
                         .sync()
                         .channel();
         ByteBufAllocator allocator = deaf.alloc();
-        Hello hello = new Hello(Frame.PROTOCOL_VERSION, Optional.empty(), "deaf");
+        Hello hello =
+                new Hello(
+                        Frame.PROTOCOL_VERSION,
+                        Optional.empty(),
+                        "deaf",
+                        Optional.empty(),
+                        Optional.empty());
         Frame.writeRequest(deaf, allocator, Opcode.HELLO, 1, JsonBody.encode(hello, allocator));
         for (int i = 0; i < 24; i++) {
             Frame.writeRequest(

@@ -20,6 +20,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -151,7 +152,7 @@ class ThrottledNbdClientTest extends ClientOnFakeCluster implements ExportCatalo
     @Override
     public CompletableFuture<Optional<ExportDescription>> describe(String name) {
         return CompletableFuture.completedFuture(
-                Optional.of(new ExportDescription(name, volume.sizeBytes(), false, "")));
+                Optional.of(new ExportDescription(name, volume.sizeBytes(), false, "", List.of())));
     }
 
     @Override

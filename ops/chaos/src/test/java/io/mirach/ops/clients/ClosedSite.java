@@ -10,6 +10,7 @@ import io.mirach.cli.ClusterChoice;
 import io.mirach.cli.MirachCli;
 import io.mirach.raft.LoopbackPorts;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
@@ -107,7 +108,8 @@ final class ClosedSite implements AutoCloseable {
     }
 
     private CliContext context() {
-        return new CliContext(variables, folder, false, CliClock.system());
+        return new CliContext(
+                variables, folder, false, CliClock.system(), InputStream.nullInputStream());
     }
 
     AdminClient client() {

@@ -91,6 +91,7 @@ final class NativePusher implements AutoCloseable {
                                 volume.head()),
                         0,
                         false,
+                        false,
                         crcs,
                         data.retainedDuplicate());
         connections

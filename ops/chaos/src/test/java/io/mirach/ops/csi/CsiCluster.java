@@ -11,6 +11,7 @@ import io.mirach.cli.MirachCli;
 import io.mirach.ops.clients.Command;
 import io.mirach.raft.LoopbackPorts;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
@@ -82,7 +83,8 @@ final class CsiCluster implements AutoCloseable {
                         Map.of(CliContext.ENDPOINT_VARIABLE, "unix:" + socket(node)),
                         folder,
                         false,
-                        CliClock.system());
+                        CliClock.system(),
+                        InputStream.nullInputStream());
         int exitCode =
                 MirachCli.commandLine(context, MirachCli.installed())
                         .setOut(new PrintWriter(out))
@@ -100,7 +102,12 @@ final class CsiCluster implements AutoCloseable {
         Map<String, String> environment =
                 Map.of("MIRACH_TOKEN", token, "MIRACH_CA", folder.resolve("ca.pem").toString());
         return new ClusterChoice(
-                        new CliContext(environment, folder, false, CliClock.system()),
+                        new CliContext(
+                                environment,
+                                folder,
+                                false,
+                                CliClock.system(),
+                                InputStream.nullInputStream()),
                         Optional.of(endpoints()))
                 .client();
     }

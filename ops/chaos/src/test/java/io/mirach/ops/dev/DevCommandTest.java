@@ -7,6 +7,7 @@ import io.mirach.cli.CliContext;
 import io.mirach.cli.MirachCli;
 import io.mirach.raft.LoopbackPorts;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.InetAddress;
@@ -49,7 +50,11 @@ class DevCommandTest {
         StringWriter err = new StringWriter();
         CliContext context =
                 new CliContext(
-                        Map.of("XDG_STATE_HOME", temp.toString()), temp, false, CliClock.system());
+                        Map.of("XDG_STATE_HOME", temp.toString()),
+                        temp,
+                        false,
+                        CliClock.system(),
+                        InputStream.nullInputStream());
         CommandLine commandLine = MirachCli.commandLine(context, List.of(new DevCommands()));
         commandLine.setOut(new PrintWriter(out));
         commandLine.setErr(new PrintWriter(err));

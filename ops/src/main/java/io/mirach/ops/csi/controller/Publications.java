@@ -104,7 +104,8 @@ record Publications(Cluster cluster, Turns turns, Patience patience) {
     private void enrol(AdminClient client, NodeId node) throws InterruptedException {
         // In an open cluster a gateway needs no key.
         if (new AccessClient(client).session().role() != Role.ANYONE) {
-            new AccessClient(client).enrol(new EnrolRequest(node.gateway(), node.keySha256()));
+            new AccessClient(client)
+                    .enrol(new EnrolRequest(node.gateway(), node.keySha256(), Optional.empty()));
             LOG.info("Enrolled the gateway {}", node.gateway());
         }
         if (patience.until(() -> Optional.of(node).filter(each -> hasJoined(client, each)))

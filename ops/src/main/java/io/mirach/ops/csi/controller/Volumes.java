@@ -15,6 +15,7 @@ import io.mirach.model.SnapshotName;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
 import io.mirach.model.VolumeName;
+import io.mirach.model.VolumeOptions;
 import io.mirach.ops.csi.rpc.Access;
 import io.mirach.ops.csi.rpc.Fields;
 import io.mirach.ops.csi.rpc.Patience;
@@ -154,10 +155,10 @@ record Volumes(Cluster cluster, Turns turns, Patience patience) {
                             name,
                             wish.sizes().smallest(wish.floorBytes()),
                             0,
-                            false,
                             wish.labels(),
                             Optional.of(wish.limits()),
-                            Optional.of(wish.pool())));
+                            Optional.of(wish.pool()),
+                            VolumeOptions.Change.NONE));
         }
         Optional<SnapshotName> snapshot = SnapshotName.parse(wish.source());
         String parent = snapshot.map(SnapshotName::volume).orElse(wish.source());

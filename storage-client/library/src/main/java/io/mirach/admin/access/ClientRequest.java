@@ -18,7 +18,15 @@ public record ClientRequest(String name, String publicKey, Optional<Boolean> rep
             throw new IllegalArgumentException("name and publicKey are needed");
         }
         // Both fail now rather than when they are used.
-        new Grant(Role.CLIENT, name, List.of(), List.of(), 0);
+        new Grant(
+                Role.CLIENT,
+                name,
+                List.of(),
+                List.of(),
+                0,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty());
         Pem.publicKey(publicKey);
     }
 }

@@ -38,7 +38,7 @@ public record GrantRequest(
         projects = projects == null ? List.of() : List.copyOf(projects);
         hosts = hosts == null ? List.of() : List.copyOf(hosts);
         // Fails now rather than when it is used.
-        new Grant(role, name, projects, hosts, 0, ordersOf, Optional.empty());
+        new Grant(role, name, projects, hosts, 0, ordersOf, Optional.empty(), Optional.empty());
         backups = backups.filter(Boolean::booleanValue);
         if (backups.isPresent()
                 && (role != Role.GATEWAY || !projects.isEmpty() || ordersOf.isPresent())) {
@@ -80,7 +80,14 @@ public record GrantRequest(
     /** With all defaults. */
     public static GrantRequest of(Role role, String name, String... projects) {
         return new GrantRequest(
-                role, name, List.of(projects), List.of(), OptionalLong.empty(), Optional.empty());
+                role,
+                name,
+                List.of(projects),
+                List.of(),
+                OptionalLong.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty());
     }
 
     /** What it gives if it is used at that time. */

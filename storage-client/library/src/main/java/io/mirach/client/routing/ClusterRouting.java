@@ -28,7 +28,7 @@ import java.util.function.Supplier;
 public final class ClusterRouting {
     // More than a jumbo frame.
     private static final int PROBE_BYTES = 10_000;
-    private static final ReplicaSet NO_REPLICAS = new ReplicaSet(0, List.of());
+    private static final ReplicaSet NO_REPLICAS = new ReplicaSet(0, List.of(), Optional.empty());
 
     private final Supplier<ClusterImage> image;
     private final NodeConnections connections;

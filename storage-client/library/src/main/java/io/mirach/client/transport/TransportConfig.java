@@ -26,7 +26,8 @@ public record TransportConfig(
                     Duration.ofSeconds(1),
                     Duration.ofSeconds(3),
                     16_384,
-                    64L << 20);
+                    64L << 20,
+                    Credentials.NONE);
 
     public TransportConfig {
         if (connectTimeout.isNegative()

@@ -1,11 +1,14 @@
 package io.mirach.model.backup;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.mirach.model.IoLimits;
 import io.mirach.model.Pool;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
 import io.mirach.model.VolumeName;
+import io.mirach.model.VolumeOption;
+import io.mirach.model.VolumeOptions;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -19,9 +22,10 @@ public record SavedVolume(
         long sizeBytes,
         VolumeLabels labels,
         IoLimits limits,
-        boolean strictReads,
+        @JsonUnwrapped VolumeOptions options,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> pool) {
     public SavedVolume {
+        Objects.requireNonNull(options, "options");
         VolumeName.check(name);
         Volume.checkSize(sizeBytes);
         Objects.requireNonNull(labels, "labels");
@@ -41,13 +45,34 @@ public record SavedVolume(
         this(name, sizeBytes, labels, limits, strictReads, Optional.empty());
     }
 
+    /** With no other option than strict reads. */
+    public SavedVolume(
+            String name,
+            long sizeBytes,
+            VolumeLabels labels,
+            IoLimits limits,
+            boolean strictReads,
+            Optional<String> pool) {
+        this(
+                name,
+                sizeBytes,
+                labels,
+                limits,
+                VolumeOptions.DEFAULT.with(VolumeOption.STRICT_READS, strictReads),
+                pool);
+    }
+
+    public boolean strictReads() {
+        return options.get(VolumeOption.STRICT_READS);
+    }
+
     public static SavedVolume of(Volume volume, String pool) {
         return new SavedVolume(
                 volume.name(),
                 volume.sizeBytes(),
                 volume.lifecycle().labels(),
                 volume.limits(),
-                volume.strictReads(),
+                volume.options(),
                 Optional.of(pool));
     }
 }

@@ -39,7 +39,8 @@ public record AuditRecord(
     public static AuditRecord after(Optional<AuditRecord> last, AuditEvent event) {
         long number = last.map(AuditRecord::number).orElse(0L) + 1;
         String previous = last.map(AuditRecord::hash).orElse("");
-        return new AuditRecord(number, event, previous, hash(number, event, previous));
+        return new AuditRecord(
+                number, event, previous, hash(number, event, previous), Optional.empty());
     }
 
     /** Whether the hash is that of the fields. */

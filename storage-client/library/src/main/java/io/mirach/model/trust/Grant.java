@@ -98,11 +98,20 @@ public record Grant(
                 List.of(),
                 0,
                 Optional.of(project),
+                Optional.empty(),
                 Optional.empty());
     }
 
     public static Grant ofNode(String name) {
-        return new Grant(Role.NODE, name, List.of(), List.of(), 0);
+        return new Grant(
+                Role.NODE,
+                name,
+                List.of(),
+                List.of(),
+                0,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty());
     }
 
     private static void require(boolean holds, String otherwise) {

@@ -2,7 +2,6 @@ package io.mirach.protocol.cluster;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.Attachment;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.Printable;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -34,40 +33,6 @@ public record AttachRequest(
         place.ifPresent(GatewayRun::checkPlace);
         Printable.check("a gateway's name", gateway, RegisterGateway.MAX_NAME_CHARS);
         Printable.check("a host's name", host, RegisterGateway.MAX_NAME_CHARS);
-    }
-
-    /** Without a place. */
-    public AttachRequest(
-            String volume,
-            Attachment.Mode mode,
-            String gateway,
-            String host,
-            String ownerSecret,
-            boolean force,
-            long migrationWindowMs,
-            OptionalInt level) {
-        this(
-                volume,
-                mode,
-                gateway,
-                host,
-                ownerSecret,
-                force,
-                migrationWindowMs,
-                level,
-                Optional.empty());
-    }
-
-    /** Of this release. */
-    public AttachRequest(
-            String volume,
-            Attachment.Mode mode,
-            String gateway,
-            String host,
-            String ownerSecret,
-            boolean force,
-            long migrationWindowMs) {
-        this(volume, mode, gateway, host, ownerSecret, force, migrationWindowMs, ClusterLevel.TOLD);
     }
 
     /** For logs: the secret stays out. */

@@ -53,11 +53,6 @@ public record GatewayRun(
         paths = List.copyOf(paths);
     }
 
-    /** Without host orders. */
-    public GatewayRun(String place, List<Served> serving) {
-        this(place, serving, List.of());
-    }
-
     static void checkPlace(String place) {
         if (!PLACE.matcher(place).matches()) {
             throw new IllegalArgumentException("a gateway's place has 1 to 64 hex digits");

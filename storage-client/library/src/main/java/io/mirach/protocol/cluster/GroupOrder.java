@@ -53,25 +53,6 @@ public sealed interface GroupOrder {
             parent = Objects.requireNonNullElse(parent, Optional.empty());
             base = Objects.requireNonNullElse(base, Optional.empty());
         }
-
-        /** A volume that begins empty. */
-        public OpenVolume(
-                PlacementGroupId placementGroup,
-                VolumeId volume,
-                int extentBytes,
-                long sizeBytes,
-                List<Integer> slots,
-                LayerId head) {
-            this(
-                    placementGroup,
-                    volume,
-                    extentBytes,
-                    sizeBytes,
-                    slots,
-                    head,
-                    Optional.empty(),
-                    Optional.empty());
-        }
     }
 
     /** Forgets a volume and removes its blocks; the space comes back. */
@@ -108,16 +89,6 @@ public sealed interface GroupOrder {
         public SealLayer {
             // Absent from what releases without rollback say.
             base = Objects.requireNonNullElse(base, Optional.empty());
-        }
-
-        /** The new head rests on the sealed layer. */
-        public SealLayer(
-                PlacementGroupId placementGroup,
-                VolumeId volume,
-                LayerId sealed,
-                LayerId newHead,
-                long snapshotId) {
-            this(placementGroup, volume, sealed, newHead, snapshotId, Optional.empty());
         }
 
         public static SealLayer of(PlacementGroupId group, VolumeId volume, Sealing sealing) {
@@ -178,11 +149,6 @@ public sealed interface GroupOrder {
         public TakeDigest {
             only = List.copyOf(only);
             piece = Objects.requireNonNullElse(piece, Optional.empty());
-        }
-
-        /** Of the whole state. */
-        public TakeDigest(PlacementGroupId placementGroup, long id, List<UUID> only) {
-            this(placementGroup, id, only, Optional.empty());
         }
     }
 }

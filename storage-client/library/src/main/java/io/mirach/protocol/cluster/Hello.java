@@ -19,14 +19,6 @@ public record Hello(
         String from,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> token,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Long> metaGeneration) {
-    public Hello(
-            int protocolVersion, Optional<UUID> clusterId, String from, Optional<String> token) {
-        this(protocolVersion, clusterId, from, token, Optional.empty());
-    }
-
-    public Hello(int protocolVersion, Optional<UUID> clusterId, String from) {
-        this(protocolVersion, clusterId, from, Optional.empty());
-    }
 
     /** For logs: the token stays out. */
     @Override

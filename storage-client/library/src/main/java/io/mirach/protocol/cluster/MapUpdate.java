@@ -24,13 +24,4 @@ public record MapUpdate(
         Objects.requireNonNull(delta, "delta");
         Objects.requireNonNull(part, "part");
     }
-
-    /** Of the whole map. */
-    public MapUpdate(long version, Optional<ClusterImage> image, Optional<ClusterDelta> delta) {
-        this(version, image, delta, Optional.empty());
-    }
-
-    public MapUpdate(long version, MapPart part) {
-        this(version, Optional.empty(), Optional.empty(), Optional.of(part));
-    }
 }

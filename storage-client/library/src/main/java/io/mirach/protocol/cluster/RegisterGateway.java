@@ -1,7 +1,6 @@
 package io.mirach.protocol.cluster;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.Gateway;
 import io.mirach.model.NvmeAddress;
 import io.mirach.model.Printable;
@@ -44,25 +43,5 @@ public record RegisterGateway(
         ended = List.copyOf(ended);
         // Gateways of before do not tell.
         httpAddress = Objects.requireNonNullElse(httpAddress, Optional.empty());
-    }
-
-    /** Without stalls and run. */
-    public RegisterGateway(
-            Gateway gateway,
-            List<EndedExport> ended,
-            Optional<String> httpAddress,
-            OptionalInt level,
-            OptionalInt plainClients) {
-        this(gateway, ended, httpAddress, level, plainClients, Optional.empty(), Optional.empty());
-    }
-
-    /** Of this release, without such clients. */
-    public RegisterGateway(Gateway gateway, List<EndedExport> ended, Optional<String> httpAddress) {
-        this(gateway, ended, httpAddress, ClusterLevel.TOLD, OptionalInt.empty());
-    }
-
-    /** One that serves no metrics. */
-    public RegisterGateway(Gateway gateway, List<EndedExport> ended) {
-        this(gateway, ended, Optional.empty());
     }
 }

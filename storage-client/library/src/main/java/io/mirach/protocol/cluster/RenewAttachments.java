@@ -1,6 +1,5 @@
 package io.mirach.protocol.cluster;
 
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.Epoch;
 import io.mirach.model.VolumeId;
 import java.util.List;
@@ -29,10 +28,5 @@ public record RenewAttachments(
         Objects.requireNonNull(gateway, "gateway");
         Objects.requireNonNull(ownerSecret, "ownerSecret");
         attachments = List.copyOf(attachments);
-    }
-
-    /** Of this release. */
-    public RenewAttachments(String gateway, String ownerSecret, List<Held> attachments) {
-        this(gateway, ownerSecret, attachments, ClusterLevel.TOLD);
     }
 }

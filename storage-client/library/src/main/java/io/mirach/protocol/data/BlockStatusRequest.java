@@ -24,16 +24,4 @@ public record BlockStatusRequest(
         BlockRange range,
         int maxRuns,
         boolean strict,
-        Optional<LayerId> base) {
-    /** Asks what is allocated. */
-    public BlockStatusRequest(
-            PlacementGroupId placementGroup,
-            VolumeId volume,
-            Optional<Epoch> epoch,
-            LayerId layer,
-            BlockRange range,
-            int maxRuns,
-            boolean strict) {
-        this(placementGroup, volume, epoch, layer, range, maxRuns, strict, Optional.empty());
-    }
-}
+        Optional<LayerId> base) {}

@@ -23,15 +23,4 @@ public record WriteRequest(
         int[] crcs,
         ByteBuf data) {
     public static final int MAX_BYTES = 1 << 20;
-
-    /** A first try. */
-    public WriteRequest(
-            PlacementGroupId placementGroup,
-            WriteIdentity identity,
-            long offsetBytes,
-            boolean keepZeroes,
-            int[] crcs,
-            ByteBuf data) {
-        this(placementGroup, identity, offsetBytes, keepZeroes, false, crcs, data);
-    }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
 import io.mirach.model.Epoch;
 import io.mirach.model.Export;
@@ -35,6 +36,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
@@ -120,7 +122,7 @@ public class ClusterMessagesTest {
     @Test
     void wholeMapComesBack() {
         ClusterImage image = image(3);
-        MapUpdate update = new MapUpdate(9, Optional.of(image), Optional.empty());
+        MapUpdate update = new MapUpdate(9, Optional.of(image), Optional.empty(), Optional.empty());
         ByteBuf body = JsonBody.encode(update, ALLOCATOR);
         assertThat(body.getByte(0)).isEqualTo((byte) 1);
         assertThat(JsonBody.decode(body, MapUpdate.class)).isEqualTo(update);
@@ -129,7 +131,8 @@ public class ClusterMessagesTest {
 
     @Test
     void longMapIsCompressedAndComesBack() {
-        MapUpdate update = new MapUpdate(9, Optional.of(image(10_000)), Optional.empty());
+        MapUpdate update =
+                new MapUpdate(9, Optional.of(image(10_000)), Optional.empty(), Optional.empty());
         ByteBuf body = JsonBody.encode(update, ALLOCATOR);
         assertThat(body.getByte(0)).isEqualTo((byte) 2);
         assertThat(body.readableBytes()).isLessThan(Frame.MAX_BODY_BYTES);
@@ -141,24 +144,40 @@ public class ClusterMessagesTest {
         ClusterImage from = image(2);
         List<Object> messages =
                 List.of(
-                        new Hello(1, Optional.of(DIR), "node-1"),
-                        new Hello(1, Optional.empty(), ""),
+                        new Hello(
+                                1, Optional.of(DIR), "node-1", Optional.empty(), Optional.empty()),
+                        new Hello(1, Optional.empty(), "", Optional.empty(), Optional.empty()),
                         GetMap.poll(5, 1000),
                         GetMap.poll(5, 0).toLeader(),
-                        new MapUpdate(5, Optional.empty(), Optional.empty()),
+                        new MapUpdate(5, Optional.empty(), Optional.empty(), Optional.empty()),
                         new MapUpdate(
                                 9,
                                 Optional.empty(),
-                                Optional.of(ClusterDelta.between(from, image(4)))),
-                        new AttachRequest("v", Attachment.Mode.READ_WRITE, "g", "h", "s", true, 5),
+                                Optional.of(ClusterDelta.between(from, image(4))),
+                                Optional.empty()),
+                        new AttachRequest(
+                                "v",
+                                Attachment.Mode.READ_WRITE,
+                                "g",
+                                "h",
+                                "s",
+                                true,
+                                5,
+                                ClusterLevel.TOLD,
+                                Optional.empty()),
                         new RegisterGateway(
                                 new Gateway("g", "h", List.of()),
                                 List.of(new EndedExport("v", "FENCED")),
-                                Optional.of("10.0.0.9:7490")),
+                                Optional.of("10.0.0.9:7490"),
+                                ClusterLevel.TOLD,
+                                OptionalInt.empty(),
+                                Optional.empty(),
+                                Optional.empty()),
                         new RenewAttachments(
                                 "g",
                                 "secret",
-                                List.of(new RenewAttachments.Held(new VolumeId(1), new Epoch(4)))),
+                                List.of(new RenewAttachments.Held(new VolumeId(1), new Epoch(4))),
+                                ClusterLevel.TOLD),
                         new Renewal(30_000, Map.of(new Epoch(3), "taken over")),
                         from.accessTo(new VolumeId(1)));
         for (Object message : messages) {
@@ -208,12 +227,20 @@ public class ClusterMessagesTest {
         byte[] plain =
                 drained(
                         JsonBody.encode(
-                                new MapUpdate(9, Optional.of(image(2)), Optional.empty()),
+                                new MapUpdate(
+                                        9,
+                                        Optional.of(image(2)),
+                                        Optional.empty(),
+                                        Optional.empty()),
                                 ALLOCATOR));
         byte[] packed =
                 drained(
                         JsonBody.encode(
-                                new MapUpdate(9, Optional.of(image(300)), Optional.empty()),
+                                new MapUpdate(
+                                        9,
+                                        Optional.of(image(300)),
+                                        Optional.empty(),
+                                        Optional.empty()),
                                 ALLOCATOR));
         for (int i = 0; i < Rounds.of(4000, 200); i++) {
             byte[] damaged = (i % 2 == 0 ? plain : packed).clone();

@@ -67,7 +67,7 @@ class DataCodecTest {
         for (int i = 0; i < lengthBytes; i++) {
             data.writeByte(i);
         }
-        return new WriteRequest(PG, IDENTITY, offsetBytes, true, crcs, data);
+        return new WriteRequest(PG, IDENTITY, offsetBytes, true, false, crcs, data);
     }
 
     @Test
@@ -175,7 +175,14 @@ class DataCodecTest {
                 .isEqualTo(read);
         BlockStatusRequest status =
                 new BlockStatusRequest(
-                        PG, VOLUME, Optional.empty(), HEAD, new BlockRange(1, 9), 2, false);
+                        PG,
+                        VOLUME,
+                        Optional.empty(),
+                        HEAD,
+                        new BlockRange(1, 9),
+                        2,
+                        false,
+                        Optional.empty());
         assertThat(
                         BlockStatusRequestCodec.decode(
                                 BlockStatusRequestCodec.encode(status, allocator)))
@@ -186,7 +193,14 @@ class DataCodecTest {
     void blockStatusLayoutsArePinned() {
         BlockStatusRequest request =
                 new BlockStatusRequest(
-                        PG, VOLUME, Optional.of(EPOCH), HEAD, new BlockRange(1, 9), 2, false);
+                        PG,
+                        VOLUME,
+                        Optional.of(EPOCH),
+                        HEAD,
+                        new BlockRange(1, 9),
+                        2,
+                        false,
+                        Optional.empty());
         ByteBuf body = BlockStatusRequestCodec.encode(request, allocator);
         assertThat(ByteBufUtil.hexDump(body))
                 .isEqualTo(
@@ -341,7 +355,14 @@ class DataCodecTest {
                 drained(
                         BlockStatusRequestCodec.encode(
                                 new BlockStatusRequest(
-                                        PG, VOLUME, Optional.of(EPOCH), HEAD, range, 2, false),
+                                        PG,
+                                        VOLUME,
+                                        Optional.of(EPOCH),
+                                        HEAD,
+                                        range,
+                                        2,
+                                        false,
+                                        Optional.empty()),
                                 heap)),
                 "statusReply",
                 drained(

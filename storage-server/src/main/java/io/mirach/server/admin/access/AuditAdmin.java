@@ -7,7 +7,7 @@ import io.mirach.model.trust.AuditHead;
 import io.mirach.model.trust.AuditRecord;
 import io.mirach.server.admin.http.Paging;
 import io.mirach.server.admin.leader.MetaLeader;
-import io.mirach.server.metadata.AuditLog;
+import io.mirach.server.metadata.audit.AuditLog;
 import io.mirach.server.security.TrustService;
 import java.util.HashMap;
 import java.util.List;

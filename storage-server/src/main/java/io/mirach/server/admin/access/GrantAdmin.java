@@ -26,11 +26,11 @@ import io.mirach.protocol.MirachException;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.admin.node.NodeAdmin;
 import io.mirach.server.cluster.observation.NodeObservations;
-import io.mirach.server.metadata.Authority;
-import io.mirach.server.metadata.Invitation;
-import io.mirach.server.metadata.Rights;
-import io.mirach.server.metadata.Security;
 import io.mirach.server.metadata.TrustCommand;
+import io.mirach.server.metadata.trust.Authority;
+import io.mirach.server.metadata.trust.Invitation;
+import io.mirach.server.metadata.trust.Security;
+import io.mirach.server.metadata.trust.TrustRules;
 import io.mirach.server.security.Certificates;
 import io.mirach.server.security.Redemption;
 import io.mirach.server.security.TrustService;
@@ -99,7 +99,7 @@ public final class GrantAdmin {
 
     private Grant checked(GrantRequest request) {
         Grant grant = request.grantAt(clock.millis());
-        Rights.requireProjects(grant, leader.image());
+        TrustRules.requireProjects(grant, leader.image());
         return grant;
     }
 

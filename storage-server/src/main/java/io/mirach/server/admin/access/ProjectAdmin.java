@@ -6,8 +6,8 @@ import io.mirach.model.ClusterLevel;
 import io.mirach.model.Project;
 import io.mirach.model.VolumeLabels;
 import io.mirach.server.admin.leader.MetaLeader;
-import io.mirach.server.metadata.Rights;
 import io.mirach.server.metadata.VolumeCommand;
+import io.mirach.server.metadata.trust.TrustRules;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
@@ -53,7 +53,7 @@ public final class ProjectAdmin {
         leader.readyImage();
         leader.state()
                 .security()
-                .ifPresent(security -> Rights.requireNoMembers(security.trust(), name));
+                .ifPresent(security -> TrustRules.requireNoMembers(security.trust(), name));
         leader.change(new VolumeCommand.RemoveProject(name));
     }
 }

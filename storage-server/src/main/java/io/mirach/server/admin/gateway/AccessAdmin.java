@@ -82,7 +82,14 @@ public final class AccessAdmin {
                             "an administrator gives it one by 'mirach gateway add NAME --project PROJECT'");
         }
         request.audience().ifPresent(audience -> requireReachable(audience, image, gateway));
-        Export export = new Export(volume.id(), gateway, request.mode(), 0, request.audience());
+        Export export =
+                new Export(
+                        volume.id(),
+                        gateway,
+                        request.mode(),
+                        0,
+                        request.audience(),
+                        Optional.empty());
         order(export, request.force(), migrationWindowMs(request));
         if (!patience.isZero()) {
             awaitServed(export, patience);

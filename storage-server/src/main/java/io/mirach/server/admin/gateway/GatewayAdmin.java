@@ -15,8 +15,8 @@ import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.AccessCommand;
 import io.mirach.server.metadata.NodeCommand;
-import io.mirach.server.metadata.Rights;
 import io.mirach.server.metadata.TrustCommand;
+import io.mirach.server.metadata.trust.TrustRules;
 import java.util.List;
 import java.util.Set;
 
@@ -115,7 +115,7 @@ public final class GatewayAdmin {
         boolean registered = image.gateways().containsKey(name);
         boolean tenant = leader.caller().role().isTenant();
         if (tenant) {
-            Rights.requireRemovable(leader.caller(), name, leader.security().trust());
+            TrustRules.requireRemovable(leader.caller(), name, leader.security().trust());
         }
         TrustCommand revocation = new TrustCommand.Revoke(Role.GATEWAY.kind(), name);
         boolean trusted =

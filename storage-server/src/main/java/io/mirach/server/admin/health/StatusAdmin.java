@@ -101,7 +101,8 @@ public final class StatusAdmin {
                 leader.name(image),
                 image.version(),
                 image.metaReplicas().replicas().stream().map(Replica::node).sorted().toList(),
-                nodes);
+                nodes,
+                Optional.empty());
     }
 
     private NodeSummary summary(

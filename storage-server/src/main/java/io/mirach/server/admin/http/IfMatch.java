@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 public record IfMatch(Set<Long> ids, LongPredicate excluded) {
     public static final String HEADER = "If-Match";
     public static final String NONE_HEADER = "If-None-Match";
-    public static final IfMatch ANY = new IfMatch(Set.of());
+    public static final IfMatch ANY = new IfMatch(Set.of(), id -> false);
 
     // One element of a list of tags. A shell often eats the quotes.
     private static final Pattern TAG =
@@ -39,10 +39,6 @@ public record IfMatch(Set<Long> ids, LongPredicate excluded) {
     private static final Pattern ONE_VOLUME = Pattern.compile("/v1/(volumes|trash)/[^/].*");
     private static final Pattern CREATION =
             Pattern.compile("/v1/volumes/[^/]+/(snapshots|clones|export|hosts)/?");
-
-    public IfMatch(Set<Long> ids) {
-        this(ids, id -> false);
-    }
 
     public static IfMatch of(Context request) {
         Set<Long> ids =
@@ -57,7 +53,7 @@ public record IfMatch(Set<Long> ids, LongPredicate excluded) {
                                         ids,
                                         weakly(tags)
                                                 .orElseThrow(() -> malformed(NONE_HEADER, tags))))
-                .orElseGet(() -> new IfMatch(ids));
+                .orElseGet(() -> new IfMatch(ids, id -> false));
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.mirach.server.admin.http;
 
 import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.annotation.Nulls;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
@@ -10,6 +11,7 @@ import com.fasterxml.jackson.databind.exc.InvalidNullException;
 import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import com.fasterxml.jackson.databind.exc.UnrecognizedPropertyException;
 import com.fasterxml.jackson.databind.exc.ValueInstantiationException;
+import io.mirach.model.VolumeOptions;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
@@ -21,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Reads a body. What is wrong with it is told by the names of its fields, and not in Java's terms.
@@ -49,7 +52,7 @@ final class RequestBody {
             }
             return read;
         } catch (JsonMappingException e) {
-            throw new MirachException(ErrorCode.INVALID_ARGUMENT, explain(e), e);
+            throw new MirachException(ErrorCode.INVALID_ARGUMENT, explain(e, type), e);
         } catch (JsonProcessingException e) {
             throw new MirachException(
                     ErrorCode.INVALID_ARGUMENT, "not JSON: " + e.getOriginalMessage(), e);
@@ -58,10 +61,10 @@ final class RequestBody {
         }
     }
 
-    private static String explain(JsonMappingException e) {
+    private static String explain(JsonMappingException e, Class<?> body) {
         String field = fieldOf(e);
         if (e instanceof UnrecognizedPropertyException unknown) {
-            return field + " is unknown; there are " + unknown.getKnownPropertyIds();
+            return field + " is unknown; there are " + knownFields(unknown, body);
         }
         if (e instanceof InvalidNullException) {
             return field + " must not be null";
@@ -82,6 +85,23 @@ final class RequestBody {
                 : field + ": " + e.getOriginalMessage();
     }
 
+    /** The reader of volume options knows only those, and not the fields beside them. */
+    private static Collection<Object> knownFields(UnrecognizedPropertyException e, Class<?> body) {
+        if (e.getReferringClass() != VolumeOptions.class || e.getPath().size() > 1) {
+            return e.getKnownPropertyIds();
+        }
+        return Stream.concat(
+                        Arrays.stream(body.getRecordComponents())
+                                .filter(field -> !holdsOptions(field))
+                                .map(RecordComponent::getName),
+                        e.getKnownPropertyIds().stream())
+                .toList();
+    }
+
+    private static boolean holdsOptions(RecordComponent field) {
+        return field.getAccessor().isAnnotationPresent(JsonUnwrapped.class);
+    }
+
     private static String requiredOf(JsonMappingException e) {
         if (!(e instanceof ValueInstantiationException made) || !made.getType().isRecordType()) {
             return "a field";
@@ -91,6 +111,7 @@ final class RequestBody {
                         .filter(
                                 field ->
                                         !field.getType().isPrimitive()
+                                                && !holdsOptions(field)
                                                 && field.getType() != Optional.class)
                         .map(RecordComponent::getName)
                         .toList();

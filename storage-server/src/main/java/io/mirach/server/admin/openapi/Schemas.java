@@ -1,12 +1,15 @@
 package io.mirach.server.admin.openapi;
 
 import com.fasterxml.jackson.annotation.JsonTypeName;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.ser.BeanSerializer;
 import com.fasterxml.jackson.databind.ser.PropertyWriter;
 import io.mirach.model.HasDefault;
+import io.mirach.model.VolumeOption;
+import io.mirach.model.VolumeOptions;
 import io.mirach.protocol.Json;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
@@ -17,6 +20,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
  * JSON Schemas of Java's types, as {@link Json} writes them. Each record and enum is defined once,
@@ -138,14 +142,40 @@ final class Schemas {
         comments.of(type).ifPresent(text -> schema.put("description", text));
         for (Iterator<PropertyWriter> fields = fieldsOf(type); fields.hasNext(); ) {
             PropertyWriter field = fields.next();
+            if (field.getAnnotation(JsonUnwrapped.class) != null) {
+                addOptions(schema.withObjectProperty("properties"), type);
+                continue;
+            }
             ObjectNode value = of(field.getType());
             comments.of(type, field.getName()).ifPresent(text -> value.put("description", text));
             schema.withObjectProperty("properties").set(field.getName(), value);
         }
         Arrays.stream(type.getRecordComponents())
                 .filter(Schemas::isRequired)
-                .forEach(field -> schema.withArrayProperty("required").add(field.getName()));
+                .flatMap(Schemas::requiredNames)
+                .forEach(name -> schema.withArrayProperty("required").add(name));
         return schema;
+    }
+
+    private void addOptions(ObjectNode properties, Class<?> holder) {
+        boolean partial =
+                Arrays.stream(holder.getRecordComponents())
+                        .anyMatch(
+                                field ->
+                                        field.getType() == VolumeOptions.Change.class
+                                                && !field.isAnnotationPresent(HasDefault.class));
+        for (VolumeOption<?> option : VolumeOption.ALL) {
+            ObjectNode value = partial ? orNull(of(option.type())) : of(option.type());
+            properties.set(option.name(), value.put("description", option.description()));
+        }
+    }
+
+    private static Stream<String> requiredNames(RecordComponent field) {
+        return field.getType() == VolumeOptions.class
+                ? VolumeOption.ALL.stream()
+                        .filter(VolumeOption::alwaysWritten)
+                        .map(VolumeOption::name)
+                : Stream.of(field.getName());
     }
 
     /** More than its components: Jackson also writes what looks like a getter. */
@@ -164,6 +194,7 @@ final class Schemas {
     private static boolean isRequired(RecordComponent field) {
         return !field.isAnnotationPresent(HasDefault.class)
                 && !BOXES.contains(field.getType())
+                && field.getType() != VolumeOptions.Change.class
                 && !Json.mapper().constructType(field.getGenericType()).isReferenceType();
     }
 }

@@ -193,7 +193,9 @@ public final class CloneAdmin {
                                 + Integer.toHexString(request.name().hashCode()));
         SnapshotView taken =
                 snapshots.create(
-                        new NamedVolume(parent.name(), new IfMatch(Set.of(parent.id().value()))),
+                        new NamedVolume(
+                                parent.name(),
+                                new IfMatch(Set.of(parent.id().value()), id -> false)),
                         new CreateSnapshotRequest(name.name()),
                         Optional.empty());
         if (taken.state() == Snapshot.State.SEALING) {

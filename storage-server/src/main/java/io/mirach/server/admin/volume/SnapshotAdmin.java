@@ -224,7 +224,7 @@ public final class SnapshotAdmin {
                         image -> List.of(named.in(image).id()),
                         ids ->
                                 new SnapshotCommand.CreateSnapshot(
-                                        ids.get(0), request.name(), clock.millis()));
+                                        ids.get(0), request.name(), clock.millis(), false));
         long snapshot = taken.made().id();
         Supplier<MirachException> gone =
                 () ->
@@ -371,7 +371,8 @@ public final class SnapshotAdmin {
                                     ? new SnapshotCommand.DeleteSnapshotDeferred(
                                             volume.id(), snapshot.id(), nowMs)
                                     : new SnapshotCommand.DeleteSnapshot(
-                                            volume.id(), snapshot.id(), nowMs));
+                                            volume.id(), snapshot.id(), nowMs),
+                            Optional.empty());
                 });
     }
 

@@ -13,6 +13,7 @@ import io.mirach.model.Pool;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeOptions;
 import io.mirach.model.trust.Permission;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -101,7 +102,7 @@ public final class VolumeAdmin {
                 request.extentBytes(),
                 slots.in(request.pool().orElse(Pool.DEFAULT)),
                 clock.millis(),
-                request.strictReads(),
+                VolumeOptions.DEFAULT.with(request.options()),
                 inOwnProject(request.labels()),
                 request.limits());
     }
@@ -158,8 +159,9 @@ public final class VolumeAdmin {
         List<MetaCommand> changes = new ArrayList<>();
         // First the one that can be refused: below level 4 they are logged one by one.
         settings.labels().ifPresent(labels -> changes.add(new VolumeCommand.SetLabels(id, labels)));
-        settings.strictReads()
-                .ifPresent(strict -> changes.add(new VolumeCommand.SetStrictReads(id, strict)));
+        if (!settings.options().changesNothing()) {
+            changes.add(new VolumeCommand.SetOptions(id, settings.options()).at(leader.level()));
+        }
         settings.limits()
                 .ifPresent(limits -> changes.add(new VolumeCommand.SetIoLimits(id, limits)));
         leader.changeAll(changes);
@@ -192,7 +194,9 @@ public final class VolumeAdmin {
                         () -> {
                             VolumeId id = named.in(leader.readyImage()).id();
                             return new AboutVolume(
-                                    id, new VolumeCommand.RenameVolume(id, request.name()));
+                                    id,
+                                    new VolumeCommand.RenameVolume(id, request.name()),
+                                    Optional.empty());
                         });
         return view(leader, leader.image(), renamed);
     }

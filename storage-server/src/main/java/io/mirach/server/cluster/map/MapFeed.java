@@ -162,10 +162,14 @@ final class MapFeed {
     private MapUpdate update(Caller caller, GetMap request, Optional<ClusterImage> known) {
         long version = image.version();
         if (request.scope().isPresent() && version > 0 && version >= request.knownVersion()) {
-            return new MapUpdate(version, MapPart.answering(caller, request, known, image));
+            return new MapUpdate(
+                    version,
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.of(MapPart.answering(caller, request, known, image)));
         }
         if (version <= request.knownVersion() || version == 0) {
-            return new MapUpdate(version, Optional.empty(), Optional.empty());
+            return new MapUpdate(version, Optional.empty(), Optional.empty(), Optional.empty());
         }
         if (!caller.isUnchecked()) {
             throw new MirachException(ErrorCode.FORBIDDEN, "the whole cluster map is for nodes");
@@ -181,6 +185,9 @@ final class MapFeed {
                     .withRemedy("install this release everywhere, then: mirach cluster upgrade");
         }
         return new MapUpdate(
-                version, known.isEmpty() ? Optional.of(image) : Optional.empty(), delta);
+                version,
+                known.isEmpty() ? Optional.of(image) : Optional.empty(),
+                delta,
+                Optional.empty());
     }
 }

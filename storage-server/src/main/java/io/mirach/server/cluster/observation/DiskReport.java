@@ -45,15 +45,4 @@ public record DiskReport(
         Objects.requireNonNull(reason, "reason");
         deviceClass = Objects.requireNonNullElse(deviceClass, Pool.DEFAULT_CLASS);
     }
-
-    /** Of the default class. */
-    public DiskReport(
-            Optional<UUID> dataDir,
-            String path,
-            String device,
-            String fileSystem,
-            State state,
-            String reason) {
-        this(dataDir, path, device, fileSystem, state, reason, Pool.DEFAULT_CLASS);
-    }
 }

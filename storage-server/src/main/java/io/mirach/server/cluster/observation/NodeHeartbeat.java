@@ -39,15 +39,6 @@ public record NodeHeartbeat(
         levels = Objects.requireNonNullElse(levels, Optional.empty());
     }
 
-    /** As a release of level 0 tells it. */
-    public NodeHeartbeat(
-            StorageNode node,
-            List<DirUsage> dirs,
-            List<ReplicaReport> replicas,
-            List<Backfill> backfills) {
-        this(node, dirs, replicas, backfills, Optional.empty(), Optional.empty(), Optional.empty());
-    }
-
     /**
      * The process that sends this, and what it has found.
      *
@@ -65,10 +56,6 @@ public record NodeHeartbeat(
         public Run {
             outvoted = List.copyOf(outvoted);
             disks = List.copyOf(Objects.requireNonNullElse(disks, List.of()));
-        }
-
-        public Run(long id, List<Outvoted> outvoted, boolean awaitsMap) {
-            this(id, outvoted, awaitsMap, List.of(), OptionalInt.empty());
         }
     }
 
@@ -92,7 +79,7 @@ public record NodeHeartbeat(
     }
 
     public NodeHeartbeat withDisks(List<DiskReport> disks) {
-        Run own = run.orElseGet(() -> new Run(0, List.of(), false));
+        Run own = run.orElseGet(() -> new Run(0, List.of(), false, List.of(), OptionalInt.empty()));
         return with(new Run(own.id(), own.outvoted(), own.awaitsMap(), disks, own.maxReplicas()));
     }
 
@@ -174,28 +161,6 @@ public record NodeHeartbeat(
             Objects.requireNonNull(path, "path");
             logBytes = Objects.requireNonNullElse(logBytes, OptionalLong.empty());
             Objects.requireNonNull(room, "room");
-        }
-
-        /** As a release below level 4 tells it. */
-        public DirUsage(
-                UUID dataDir,
-                String path,
-                long capacityBytes,
-                long usedBytes,
-                OptionalLong logBytes,
-                long availableBytes,
-                Room room,
-                long syncMs) {
-            this(
-                    dataDir,
-                    path,
-                    capacityBytes,
-                    usedBytes,
-                    logBytes,
-                    availableBytes,
-                    room,
-                    syncMs,
-                    OptionalLong.empty());
         }
     }
 
@@ -313,15 +278,11 @@ public record NodeHeartbeat(
             Optional<String> beyondRepair,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
                     List<Lost> lost) {
-        public static final Damage NONE = new Damage(0, 0, Optional.empty());
+        public static final Damage NONE = new Damage(0, 0, Optional.empty(), List.of());
 
         public Damage {
             Objects.requireNonNull(beyondRepair, "beyondRepair");
             lost = List.copyOf(lost);
-        }
-
-        public Damage(int blocks, long repaired, Optional<String> beyondRepair) {
-            this(blocks, repaired, beyondRepair, List.of());
         }
 
         /** The lost blocks of one volume and its snapshots, as far as they are known. */

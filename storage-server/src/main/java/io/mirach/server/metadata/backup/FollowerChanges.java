@@ -87,7 +87,8 @@ public final class FollowerChanges {
                                                                         target.project(),
                                                                         saved.labels().tags()),
                                                                 saved.limits(),
-                                                                saved.strictReads()),
+                                                                saved.options(),
+                                                                Optional.empty()),
                                                         target.slots(),
                                                         atMs)));
         // Limits are for guests. They come back when it opens.

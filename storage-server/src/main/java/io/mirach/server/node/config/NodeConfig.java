@@ -4,7 +4,6 @@ import io.mirach.client.transport.LoopConfig;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.server.chunk.service.ChunkServiceConfig;
-import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.store.StoreConfig;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -158,124 +157,6 @@ public record NodeConfig(
                             .isEmpty(),
                     "state-dir: not in a data dir, or whoever steals that disk has this node's key");
         }
-    }
-
-    /** With the default term of attachments, and the default time in the trash. */
-    public NodeConfig(
-            String name,
-            List<Path> dataDirs,
-            NodeAddress nativeAddress,
-            NodeAddress httpAddress,
-            NodeAddress raftAddress,
-            String zone,
-            String rack,
-            Map<String, String> labels,
-            StoreConfig store,
-            ChunkServiceConfig chunks,
-            Replication replication,
-            LoopConfig eventLoops) {
-        this(
-                name,
-                dataDirs,
-                nativeAddress,
-                httpAddress,
-                raftAddress,
-                zone,
-                rack,
-                labels,
-                store,
-                chunks,
-                replication,
-                eventLoops,
-                AttachmentTerms.DEFAULT_TERM,
-                DEFAULT_TRASH_KEEP,
-                List.of(),
-                SecurityConfig.NONE,
-                DeviceClasses.NONE);
-    }
-
-    public NodeConfig withAttachmentTerm(Duration term) {
-        return new NodeConfig(
-                name,
-                dataDirs,
-                nativeAddress,
-                httpAddress,
-                raftAddress,
-                zone,
-                rack,
-                labels,
-                store,
-                chunks,
-                replication,
-                eventLoops,
-                term,
-                trashKeep,
-                endpoints,
-                security,
-                deviceClasses);
-    }
-
-    public NodeConfig withReplication(Replication changed) {
-        return new NodeConfig(
-                name,
-                dataDirs,
-                nativeAddress,
-                httpAddress,
-                raftAddress,
-                zone,
-                rack,
-                labels,
-                store,
-                chunks,
-                changed,
-                eventLoops,
-                attachmentTerm,
-                trashKeep,
-                endpoints,
-                security,
-                deviceClasses);
-    }
-
-    public NodeConfig withEndpoints(List<HttpEndpoint> others) {
-        return new NodeConfig(
-                name,
-                dataDirs,
-                nativeAddress,
-                httpAddress,
-                raftAddress,
-                zone,
-                rack,
-                labels,
-                store,
-                chunks,
-                replication,
-                eventLoops,
-                attachmentTerm,
-                trashKeep,
-                others,
-                security,
-                deviceClasses);
-    }
-
-    public NodeConfig with(SecurityConfig changed) {
-        return new NodeConfig(
-                name,
-                dataDirs,
-                nativeAddress,
-                httpAddress,
-                raftAddress,
-                zone,
-                rack,
-                labels,
-                store,
-                chunks,
-                replication,
-                eventLoops,
-                attachmentTerm,
-                trashKeep,
-                endpoints,
-                changed,
-                deviceClasses);
     }
 
     private static boolean isRaftPort(NodeAddress raft, int dirs, NodeAddress other) {

@@ -38,17 +38,6 @@ public record DirIdentity(
         metaMembers = List.copyOf(metaMembers);
     }
 
-    /** At level 0. */
-    DirIdentity(
-            int format,
-            UUID clusterId,
-            UUID dirId,
-            String node,
-            UUID metaGroupId,
-            List<MetaMember> metaMembers) {
-        this(format, clusterId, dirId, node, metaGroupId, metaMembers, Optional.empty());
-    }
-
     /**
      * What a release must be able to do before it touches the dir. Later formats keep this field.
      *

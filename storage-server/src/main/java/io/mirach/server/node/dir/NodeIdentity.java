@@ -4,12 +4,17 @@ import io.mirach.admin.DataDirView;
 import io.mirach.admin.NodeInitRequest;
 import io.mirach.admin.NodeInitRequest.MetaMember;
 import io.mirach.admin.NodeView;
+import io.mirach.model.AccessTable;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
+import io.mirach.model.GroupTable;
+import io.mirach.model.NodeDuty;
+import io.mirach.model.NodeTable;
 import io.mirach.model.Replica;
 import io.mirach.model.ReplicaSet;
 import io.mirach.model.StorageNode;
+import io.mirach.model.VolumeTable;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.scheduler.Scheduler;
@@ -25,6 +30,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -369,7 +375,8 @@ public final class NodeIdentity implements AutoCloseable {
                 request.dataDirIds().get(dirIndex),
                 config.name(),
                 request.metaGroupId(),
-                request.metaMembers());
+                request.metaMembers(),
+                Optional.empty());
     }
 
     private void requireNewOr(DirIdentity given, Disks.Place place) {
@@ -400,7 +407,9 @@ public final class NodeIdentity implements AutoCloseable {
                         config.rack(),
                         config.labels(),
                         views,
-                        STARTED_AT_MS)
+                        STARTED_AT_MS,
+                        ClusterLevel.TOLD,
+                        OptionalInt.empty())
                 .withMaxReplicas(NodeCapacity.maxReplicas());
     }
 
@@ -428,7 +437,8 @@ public final class NodeIdentity implements AutoCloseable {
                 config.httpAddress().toString(),
                 config.zone(),
                 config.rack(),
-                config.labels());
+                config.labels(),
+                NodeDuty.FULL);
     }
 
     /** Version 0 of the map: the meta group's members, so that they find each other. */
@@ -447,18 +457,21 @@ public final class NodeIdentity implements AutoCloseable {
                             "",
                             "",
                             "",
-                            Map.of()));
+                            Map.of(),
+                            NodeDuty.FULL));
         }
         return new ClusterImage(
                 0,
                 member.clusterId(),
                 member.metaGroupId(),
-                new ReplicaSet(0, replicas),
-                nodes,
+                new ReplicaSet(0, replicas, Optional.empty()),
+                NodeTable.of(nodes),
+                GroupTable.of(Map.of()),
+                VolumeTable.EMPTY,
+                AccessTable.EMPTY,
                 Map.of(),
                 Map.of(),
-                Map.of(),
-                Map.of());
+                Optional.empty());
     }
 
     @Override

@@ -73,7 +73,7 @@ final class InitPlanner {
                                                         .map(DataDir::id)
                                                         .toList(),
                                                 metaMembers,
-                                                level),
+                                                NodeInitRequest.levelField(level)),
                                         false)));
         Pool pool =
                 Pool.first(
@@ -94,7 +94,8 @@ final class InitPlanner {
         ReplicaSet metaReplicas =
                 new ReplicaSet(
                         1,
-                        metaMembers.stream().map(m -> new Replica(m.node(), m.dataDir())).toList());
+                        metaMembers.stream().map(m -> new Replica(m.node(), m.dataDir())).toList(),
+                        Optional.empty());
         return new InitPlan(
                 InitPlan.FORMAT,
                 planned,

@@ -38,11 +38,6 @@ public record LayerRecord(
         Objects.requireNonNull(work, "work");
     }
 
-    /** A layer with which nothing is under way. */
-    public LayerRecord(LayerId layer, VolumeId volume, Optional<LayerId> parent, boolean sealed) {
-        this(layer, volume, parent, sealed, Optional.empty());
-    }
-
     /** The same, taking no more writes. */
     public LayerRecord seal() {
         return new LayerRecord(layer, volume, parent, true, work);

@@ -42,12 +42,6 @@ public record VolumeRecord(
         }
     }
 
-    /** With the size that it was created with. */
-    public VolumeRecord(
-            VolumeId volume, LayerId head, int extentBytes, long sizeBytes, long slotBits) {
-        this(volume, head, extentBytes, sizeBytes, slotBits, 0);
-    }
-
     /** Whether a volume may have these; a log entry may say anything. */
     public static boolean isValid(int extentBytes, long sizeBytes) {
         return Integer.bitCount(extentBytes) == 1

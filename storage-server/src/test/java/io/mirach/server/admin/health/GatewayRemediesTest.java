@@ -7,6 +7,7 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.VolumeId;
+import io.mirach.server.TestRecords;
 import io.mirach.server.admin.leader.ClusterReports;
 import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.cluster.observation.NodeObservations;
@@ -28,7 +29,7 @@ class GatewayRemediesTest {
         String name = "a $(b)";
         PlacementGroupId pg = new PlacementGroupId(1);
         var create =
-                new VolumeCommand.CreateVolume(
+                TestRecords.createVolume(
                         "db", 4 << 20, 4 << 20, Collections.nCopies(64, pg), 1000, false);
         ClusterImage image =
                 MetaFixtures.after(

@@ -10,10 +10,12 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Pool;
 import io.mirach.model.StorageNode;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.Members;
 import io.mirach.raft.ReplicaStatus;
+import io.mirach.server.TestRecords;
 import io.mirach.server.admin.leader.ClusterReports;
 import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.cluster.observation.DiskReport;
@@ -99,7 +101,7 @@ class HealthReportTest {
                                             follower(3, 0, false)))
                             : report(group, number, List.of()));
         }
-        seen.heard(new NodeHeartbeat(node(number), dirs, reports, List.of()));
+        seen.heard(TestRecords.heartbeat(node(number), dirs, reports, List.of()));
     }
 
     /** Of a leader, if it has followers. */
@@ -134,7 +136,8 @@ class HealthReportTest {
                 MetaFixtures.dir(number),
                 100_000 - behind,
                 number == 2 ? silence2Ms : 10,
-                needsBackfill);
+                needsBackfill,
+                Optional.empty());
     }
 
     private static List<String> texts(StatusView status) {
@@ -189,13 +192,15 @@ class HealthReportTest {
                             "",
                             fileSystem,
                             DiskReport.State.SERVING,
-                            ""));
+                            "",
+                            Pool.DEFAULT_CLASS));
         }
-        seen.heard(new NodeHeartbeat(node(number), dirs, List.of(), List.of()).withDisks(disks));
+        seen.heard(
+                TestRecords.heartbeat(node(number), dirs, List.of(), List.of()).withDisks(disks));
     }
 
     private static NodeHeartbeat.DirUsage dir(int number, long availableBytes, Room room) {
-        return new NodeHeartbeat.DirUsage(
+        return TestRecords.dirUsage(
                 MetaFixtures.dir(number),
                 "/" + number,
                 100,
@@ -207,7 +212,7 @@ class HealthReportTest {
     }
 
     private static NodeHeartbeat.DirUsage speed(int number, long syncMs) {
-        return new NodeHeartbeat.DirUsage(
+        return TestRecords.dirUsage(
                 MetaFixtures.dir(number),
                 "/" + number,
                 100,
@@ -376,7 +381,7 @@ class HealthReportTest {
         heard(1, 0, false);
         heard(2, 0, false);
         seen.heard(
-                new NodeHeartbeat(
+                TestRecords.heartbeat(
                         node(3),
                         List.of(),
                         GROUPS.stream()
@@ -393,7 +398,7 @@ class HealthReportTest {
     void damagedBlocksAreToldUntilTheyAreRepaired() {
         heardBut(
                 report(GROUPS.get(2), 3, List.of())
-                        .with(new NodeHeartbeat.Damage(4, 1, Optional.empty())));
+                        .with(new NodeHeartbeat.Damage(4, 1, Optional.empty(), List.of())));
         StatusView status = status();
         assertThat(status.health()).isEqualTo(Health.WARN);
         assertThat(texts(status))
@@ -409,7 +414,7 @@ class HealthReportTest {
         assertThat(status.pgs().degraded()).isEqualTo(1);
         heardBut(
                 report(GROUPS.get(2), 3, List.of())
-                        .with(new NodeHeartbeat.Damage(0, 5, Optional.empty())));
+                        .with(new NodeHeartbeat.Damage(0, 5, Optional.empty(), List.of())));
         assertThat(status().health()).isEqualTo(Health.OK);
     }
 
@@ -444,7 +449,7 @@ class HealthReportTest {
     void replicaBeyondRepairIsToBeMadeAnewAndADifferenceIsAnError() {
         heardBut(
                 report(GROUPS.get(2), 3, List.of())
-                        .with(new NodeHeartbeat.Damage(0, 0, Optional.of("records"))));
+                        .with(new NodeHeartbeat.Damage(0, 0, Optional.of("records"), List.of())));
         assertThat(texts(status()))
                 .containsExactly(
                         "REPLICA_DAMAGED: pg2 has a replica on node-3 that is to be made anew; the"

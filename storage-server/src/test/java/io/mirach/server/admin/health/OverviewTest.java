@@ -18,6 +18,7 @@ import io.mirach.model.VolumeId;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.Members;
 import io.mirach.raft.ReplicaStatus;
+import io.mirach.server.TestRecords;
 import io.mirach.server.admin.leader.ClusterReports;
 import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.cluster.observation.NodeHeartbeat;
@@ -147,9 +148,9 @@ class OverviewTest {
                 MetaFixtures.after(
                                 MetaFixtures.form(),
                                 new GroupCommand.ActivateGroup(new PlacementGroupId(1)),
-                                new VolumeCommand.CreateVolume(
+                                TestRecords.createVolume(
                                         "small", 4 << 20, 4 << 20, slots, 1000, false),
-                                new VolumeCommand.CreateVolume(
+                                TestRecords.createVolume(
                                         "large", 5 << 20, 4 << 20, slots, 1000, false),
                                 new VolumeCommand.VolumeOpened(new VolumeId(1)),
                                 MetaFixtures.attach(1, "host", "proof"))
@@ -190,10 +191,9 @@ class OverviewTest {
                             List.of(),
                             Members.NONE,
                             -1);
-            var usage =
-                    new NodeHeartbeat.DirUsage(dir, "/", 100, 1, OptionalLong.empty(), 50, room, 0);
+            var usage = TestRecords.dirUsage(dir, "/", 100, 1, OptionalLong.empty(), 50, room, 0);
             seen.heard(
-                    new NodeHeartbeat(
+                    TestRecords.heartbeat(
                             MetaFixtures.node(node),
                             List.of(usage),
                             List.of(NodeHeartbeat.ReplicaReport.of(dir, replica)),

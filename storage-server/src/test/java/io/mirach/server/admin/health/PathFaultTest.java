@@ -17,6 +17,7 @@ import io.mirach.model.HostOrder;
 import io.mirach.model.PathState;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.VolumeId;
+import io.mirach.server.TestRecords;
 import io.mirach.server.admin.leader.ClusterReports;
 import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.cluster.observation.NodeObservations;
@@ -116,7 +117,7 @@ class PathFaultTest {
                 MetaFixtures.after(
                                 MetaFixtures.form(),
                                 new GroupCommand.ActivateGroup(pg),
-                                new VolumeCommand.CreateVolume(
+                                TestRecords.createVolume(
                                         "db",
                                         4 << 20,
                                         4 << 20,

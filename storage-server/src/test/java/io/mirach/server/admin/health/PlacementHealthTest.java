@@ -11,6 +11,7 @@ import io.mirach.model.Pool;
 import io.mirach.model.Slot;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeOptions;
 import io.mirach.server.metadata.LayoutCommand;
 import io.mirach.server.metadata.VolumeCommand;
 import io.mirach.server.placement.PlacementDriver;
@@ -45,7 +46,7 @@ class PlacementHealthTest {
                                 .mapToObj(slot -> new PlacementGroupId(1 + slot % 3))
                                 .toList(),
                         0,
-                        false,
+                        VolumeOptions.DEFAULT,
                         new VolumeLabels(project, Map.of()),
                         Optional.empty()));
     }

@@ -13,6 +13,7 @@ import io.mirach.protocol.cluster.Stalls;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.Members;
 import io.mirach.raft.ReplicaStatus;
+import io.mirach.server.TestRecords;
 import io.mirach.server.admin.leader.ClusterReports;
 import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.cluster.observation.NodeHeartbeat;
@@ -56,7 +57,7 @@ class ProgressHealthTest {
     private Optional<Stalls> stalls = Optional.empty();
 
     private static NodeHeartbeat.Run run(long id, NodeHeartbeat.Outvoted... outvoted) {
-        return new NodeHeartbeat.Run(id, List.of(outvoted), false);
+        return new NodeHeartbeat.Run(id, List.of(outvoted), false, List.of(), OptionalInt.empty());
     }
 
     private NodeHeartbeat heartbeat(int number) {
@@ -64,7 +65,7 @@ class ProgressHealthTest {
         List<ReplicaStatus.Follower> followers =
                 List.of(
                         new ReplicaStatus.Follower(dir(2), 100, 0, false, distrust),
-                        new ReplicaStatus.Follower(dir(3), 100, 0, false));
+                        new ReplicaStatus.Follower(dir(3), 100, 0, false, Optional.empty()));
         ReplicaStatus status =
                 new ReplicaStatus(
                         GROUP,
@@ -79,7 +80,7 @@ class ProgressHealthTest {
                         number == 1 ? followers : List.of(),
                         new Members(Set.of(dir(1), dir(2), dir(3)), Set.of(), false),
                         0);
-        return new NodeHeartbeat(
+        return TestRecords.heartbeat(
                 node(number),
                 List.of(),
                 List.of(NodeHeartbeat.ReplicaReport.of(dir(number), status)),

@@ -8,6 +8,7 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Pool;
 import io.mirach.model.Replica;
 import io.mirach.model.ReplicaSet;
 import io.mirach.model.StorageNode;
@@ -17,6 +18,7 @@ import io.mirach.protocol.JsonBody;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.Members;
 import io.mirach.raft.ReplicaStatus;
+import io.mirach.server.TestRecords;
 import io.mirach.server.admin.leader.DiskReports;
 import io.mirach.server.admin.leader.Outlook;
 import io.mirach.server.cluster.observation.DiskReport;
@@ -132,7 +134,8 @@ class SingleDisksTest {
                             "/dev/d" + disks.size(),
                             fileSystem,
                             now,
-                            now == State.FAILED ? "EIO" : ""));
+                            now == State.FAILED ? "EIO" : "",
+                            Pool.DEFAULT_CLASS));
             if (now == State.SERVING) {
                 long bytes = used.getOrDefault(dir.id(), 0L);
                 usage.add(
@@ -159,7 +162,7 @@ class SingleDisksTest {
             }
         }
         seen.heard(
-                new NodeHeartbeat(node, usage, replicas, List.of())
+                TestRecords.heartbeat(node, usage, replicas, List.of())
                         .with(
                                 new NodeHeartbeat.Run(
                                         1, List.of(), false, disks, OptionalInt.of(maxReplicas))));
@@ -182,7 +185,8 @@ class SingleDisksTest {
                                                 1,
                                                 0,
                                                 peer.equals(dir(2, 0))
-                                                        && groupsWhereNode2Lags.contains(group)))
+                                                        && groupsWhereNode2Lags.contains(group),
+                                                Optional.empty()))
                         .toList();
         Members members =
                 new Members(

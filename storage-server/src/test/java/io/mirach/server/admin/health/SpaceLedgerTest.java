@@ -9,6 +9,7 @@ import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Slot;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
+import io.mirach.server.TestRecords;
 import io.mirach.server.cluster.StoredBytes;
 import io.mirach.server.cluster.observation.NodeHeartbeat.DirUsage;
 import io.mirach.server.metadata.MetaFixtures;
@@ -19,6 +20,7 @@ import io.mirach.server.store.space.Room;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
@@ -30,7 +32,7 @@ class SpaceLedgerTest {
         ClusterImage image =
                 MetaFixtures.after(
                                 MetaFixtures.form(),
-                                new VolumeCommand.CreateVolume(
+                                TestRecords.createVolume(
                                         "vm1",
                                         1 << 30,
                                         4 << 20,
@@ -38,7 +40,7 @@ class SpaceLedgerTest {
                                         0,
                                         false),
                                 new VolumeCommand.VolumeOpened(VOLUME),
-                                new SnapshotCommand.CreateSnapshot(VOLUME, "monday", 0),
+                                new SnapshotCommand.CreateSnapshot(VOLUME, "monday", 0, false),
                                 new SnapshotCommand.LayerSealed(VOLUME, 1))
                         .image()
                         .orElseThrow();
@@ -48,7 +50,7 @@ class SpaceLedgerTest {
     }
 
     private static DirUsage dir(int number) {
-        return new DirUsage(
+        return TestRecords.dirUsage(
                 MetaFixtures.dir(number),
                 "/" + number,
                 10_000,
@@ -79,8 +81,8 @@ class SpaceLedgerTest {
                                                                 6)),
                                                 new StoredBytes.OfVolume(
                                                         new VolumeId(7),
-                                                        new StoredShares(
-                                                                50, Map.of(), 0, 0, 0))))));
+                                                        new StoredShares(50, Map.of(), 0, 0, 0))))),
+                        Optional.empty());
         SpaceView space =
                 SpaceLedger.of(image, shown(image), counted, List.of(dir(1), dir(2), dir(3)));
         assertThat(space.volumes())
@@ -105,7 +107,11 @@ class SpaceLedgerTest {
     @Test
     void groupsThatWereNotCountedAreSaid() {
         SpaceView space =
-                SpaceLedger.of(image(), shown(image()), new StoredBytes(List.of()), List.of());
+                SpaceLedger.of(
+                        image(),
+                        shown(image()),
+                        new StoredBytes(List.of(), Optional.empty()),
+                        List.of());
         assertThat(space.complete()).isFalse();
         assertThat(space.volumes()).hasSize(1);
     }

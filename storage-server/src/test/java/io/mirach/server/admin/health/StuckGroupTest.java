@@ -23,6 +23,7 @@ import io.mirach.protocol.MirachException;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.Members;
 import io.mirach.raft.ReplicaStatus;
+import io.mirach.server.TestRecords;
 import io.mirach.server.admin.ClusterAdmin;
 import io.mirach.server.admin.leader.Outlook;
 import io.mirach.server.admin.node.RecoveryAdmin;
@@ -171,7 +172,7 @@ class StuckGroupTest {
 
     private void heard(StorageNode node, ReplicaStatus... replicas) {
         observations.heard(
-                new NodeHeartbeat(
+                TestRecords.heartbeat(
                         node,
                         List.of(),
                         Stream.of(replicas)
@@ -195,7 +196,9 @@ class StuckGroupTest {
                 applied,
                 0,
                 0,
-                List.of(new ReplicaStatus.Follower(MetaFixtures.dir(2), applied, 0, false)),
+                List.of(
+                        new ReplicaStatus.Follower(
+                                MetaFixtures.dir(2), applied, 0, false, Optional.empty())),
                 new Members(voters, Set.of(), false),
                 0);
     }
@@ -302,10 +305,10 @@ class StuckGroupTest {
         heard(MetaFixtures.node(1), replica(ReplicaStatus.Role.LEADER, 5));
         heard(MetaFixtures.node(2), replica(ReplicaStatus.Role.FOLLOWER, 5));
         observations.heard(
-                new NodeHeartbeat(
+                TestRecords.heartbeat(
                         spare,
                         List.of(
-                                new NodeHeartbeat.DirUsage(
+                                TestRecords.dirUsage(
                                         MetaFixtures.dir(4),
                                         "/d",
                                         100,

@@ -90,7 +90,7 @@ class MetaLeaderTest {
     void aSnapshotBeyondANodesMemoryIsRefused() {
         ManySnapshots.hearSmallNode(observations, log.state());
         meta.reached(ManySnapshots.upTo(100, log.state()), 0);
-        var take = new SnapshotCommand.CreateSnapshot(VOLUME, "one", 0);
+        var take = new SnapshotCommand.CreateSnapshot(VOLUME, "one", 0, false);
 
         assertThatThrownBy(() -> leader.change(take)).hasMessageContaining("no memory");
         assertThatThrownBy(() -> leader.change(new AllOf(List.of(take, MetaFixtures.create("b")))))

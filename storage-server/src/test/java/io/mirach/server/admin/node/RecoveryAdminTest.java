@@ -10,6 +10,7 @@ import io.mirach.raft.LogPosition;
 import io.mirach.raft.Members;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.raft.Salvage;
+import io.mirach.server.TestRecords;
 import io.mirach.server.cluster.observation.NodeHeartbeat;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.GroupCommand;
@@ -85,7 +86,7 @@ class RecoveryAdminTest {
                 new NodeHeartbeat.Backfill(
                         dir, GROUP, 0, 0, 0, 0, Optional.of(mixed), Optional.empty());
         seen.heard(
-                new NodeHeartbeat(
+                TestRecords.heartbeat(
                         image.nodes().get("node-" + node),
                         List.of(),
                         List.of(change.apply(NodeHeartbeat.ReplicaReport.of(dir, status))),

@@ -10,6 +10,7 @@ import io.mirach.model.Pool;
 import io.mirach.model.Project;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeOptions;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.LayoutCommand;
 import io.mirach.server.metadata.MetaFixtures;
@@ -43,7 +44,7 @@ class PoolReportsTest {
                         Volume.DEFAULT_EXTENT_BYTES,
                         MetaFixtures.slots(),
                         0,
-                        false,
+                        VolumeOptions.DEFAULT,
                         new VolumeLabels(project, Map.of()),
                         Optional.empty()));
     }

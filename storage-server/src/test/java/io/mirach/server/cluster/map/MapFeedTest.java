@@ -96,7 +96,9 @@ class MapFeedTest {
         for (int i = 0; i < snapshots; i++) {
             map.log(
                     new SnapshotCommand.LayerSealed(
-                            id, map.log(new SnapshotCommand.CreateSnapshot(id, "s" + i, 1)).id()));
+                            id,
+                            map.log(new SnapshotCommand.CreateSnapshot(id, "s" + i, 1, false))
+                                    .id()));
         }
         settle();
         return id;
@@ -197,7 +199,7 @@ class MapFeedTest {
     @Test
     void aNodeThatLagsSaysNothingUntilItHasNews() {
         VolumeId id = attached("vm1", "gw1", 0);
-        map.log(new SnapshotCommand.CreateSnapshot(id, "unheard", 1)).orThrow();
+        map.log(new SnapshotCommand.CreateSnapshot(id, "unheard", 1, false)).orThrow();
 
         assertThat(node.part(truth(GW1), GW1, Duration.ZERO).join()).isEmpty();
         CompletableFuture<Optional<MapPoll.Known>> poll = node.part(truth(GW1), GW1, LONG);

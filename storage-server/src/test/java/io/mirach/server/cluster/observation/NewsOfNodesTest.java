@@ -2,6 +2,7 @@ package io.mirach.server.cluster.observation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mirach.server.TestRecords;
 import io.mirach.server.metadata.MetaFixtures;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +28,7 @@ class NewsOfNodesTest {
         for (int second = 1; second <= 140; second++) {
             nowMs.addAndGet(1000);
             observations.heard(
-                    new NodeHeartbeat(MetaFixtures.node(1), List.of(), List.of(), List.of()));
+                    TestRecords.heartbeat(MetaFixtures.node(1), List.of(), List.of(), List.of()));
             if (news.lastSeenMs("node-2", names).equals(Map.of("node-1", 0L))) {
                 told.add(second);
             }

@@ -11,12 +11,14 @@ import io.mirach.model.StorageNode;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.Members;
 import io.mirach.raft.ReplicaStatus;
+import io.mirach.server.TestRecords;
 import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.NodeCommand;
 import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.LeaderView;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -39,7 +41,7 @@ class NodeObservationsTest {
     }
 
     private void heard(StorageNode node) {
-        seen.heard(new NodeHeartbeat(node, List.of(), List.of(), List.of()));
+        seen.heard(TestRecords.heartbeat(node, List.of(), List.of(), List.of()));
     }
 
     private ClusterSight sight(long replaceAfterMs, long nowMs) {
@@ -84,11 +86,16 @@ class NodeObservationsTest {
     @Test
     void nodeThatStillAwaitsTheMapIsGivenNoLeaders() {
         NodeHeartbeat beat =
-                new NodeHeartbeat(MetaFixtures.node(2), List.of(), List.of(), List.of());
-        seen.heard(beat.with(new NodeHeartbeat.Run(1, List.of(), true)));
+                TestRecords.heartbeat(MetaFixtures.node(2), List.of(), List.of(), List.of());
+        seen.heard(
+                beat.with(
+                        new NodeHeartbeat.Run(1, List.of(), true, List.of(), OptionalInt.empty())));
         assertThat(sight(0, 0).slow()).containsExactly(MetaFixtures.dir(2));
 
-        seen.heard(beat.with(new NodeHeartbeat.Run(1, List.of(), false)));
+        seen.heard(
+                beat.with(
+                        new NodeHeartbeat.Run(
+                                1, List.of(), false, List.of(), OptionalInt.empty())));
         assertThat(sight(0, 0).slow()).isEmpty();
     }
 
@@ -163,7 +170,8 @@ class NodeObservationsTest {
 
     private void heard(int node, NodeHeartbeat.ReplicaReport report) {
         seen.heard(
-                new NodeHeartbeat(MetaFixtures.node(node), List.of(), List.of(report), List.of()));
+                TestRecords.heartbeat(
+                        MetaFixtures.node(node), List.of(), List.of(report), List.of()));
     }
 
     private void heardLeader(long configuration) {

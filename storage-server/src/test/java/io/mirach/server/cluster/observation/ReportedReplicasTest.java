@@ -2,6 +2,7 @@ package io.mirach.server.cluster.observation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mirach.server.TestRecords;
 import io.mirach.server.metadata.MetaFixtures;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +16,7 @@ class ReportedReplicasTest {
 
     private NodeHeartbeat beat(String why) {
         return reported.shorten(
-                new NodeHeartbeat(
+                TestRecords.heartbeat(
                         MetaFixtures.node(1),
                         List.of(),
                         List.of(

@@ -2,6 +2,7 @@ package io.mirach.server.cluster.observation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mirach.server.TestRecords;
 import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.store.space.Room;
 import java.util.List;
@@ -19,7 +20,7 @@ class SlowDisksTest {
         for (int i = 0; i < syncMs.length; i++) {
             disks.heard(
                     List.of(
-                            new NodeHeartbeat.DirUsage(
+                            TestRecords.dirUsage(
                                     MetaFixtures.dir(i + 1),
                                     "/" + i,
                                     1,

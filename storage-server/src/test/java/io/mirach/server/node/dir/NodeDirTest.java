@@ -11,13 +11,21 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class NodeDirTest {
     private static final DirIdentity IDENTITY =
-            new DirIdentity(1, new UUID(1, 1), new UUID(1, 2), "node-1", new UUID(1, 3), List.of());
+            new DirIdentity(
+                    1,
+                    new UUID(1, 1),
+                    new UUID(1, 2),
+                    "node-1",
+                    new UUID(1, 3),
+                    List.of(),
+                    Optional.empty());
 
     @TempDir Path folder;
 

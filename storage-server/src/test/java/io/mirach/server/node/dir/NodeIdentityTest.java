@@ -10,6 +10,7 @@ import io.mirach.model.StorageNode;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.InProcessCluster;
+import io.mirach.server.NodeDraft;
 import io.mirach.server.node.config.NodeConfig;
 import io.mirach.server.node.config.SecurityConfig;
 import java.io.IOException;
@@ -142,11 +143,14 @@ class NodeIdentityTest {
 
     @Test
     void addedAndRemovedDirsAreRememberedOverRestarts() throws IOException {
+        Path stateDir = Files.createDirectory(folder.resolve("state"));
         config =
-                config.with(
-                        new SecurityConfig(
-                                Optional.of(Files.createDirectory(folder.resolve("state"))),
-                                Optional.empty()));
+                NodeDraft.edited(
+                        config,
+                        draft ->
+                                draft.security =
+                                        new SecurityConfig(
+                                                Optional.of(stateDir), Optional.empty()));
         List<DataDir> listed = new ArrayList<>(initialised(4).dataDirs());
         Path added = Files.createDirectory(folder.resolve("added"));
         DataDir prepared;

@@ -22,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -46,7 +47,8 @@ class LogContractIT {
     private final int port = LoopbackPorts.findFree(2);
     private final Peer voter = new Peer(new UUID(2, 1), "127.0.0.1:" + port);
     private final Peer learner = new Peer(new UUID(2, 2), "127.0.0.1:" + (port + 1));
-    private final RaftGroupMembers first = new RaftGroupMembers(GROUP, List.of(voter));
+    private final RaftGroupMembers first =
+            new RaftGroupMembers(GROUP, List.of(voter), Optional.empty());
     private Consumer<BooleanSupplier> until;
 
     @Test

@@ -140,6 +140,7 @@ final class Orders {
                             Optional.empty(),
                             Optional.of(backup.number()),
                             Optional.of(name),
+                            Optional.empty(),
                             Optional.empty()));
         } catch (MirachException e) {
             if (Set.of(ErrorCode.BACKUP_DAMAGED, ErrorCode.NO_SUCH_BACKUP).contains(e.code())

@@ -14,6 +14,7 @@ import io.mirach.admin.access.GrantRequest;
 import io.mirach.cli.CliClock;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.VolumeOptions;
 import io.mirach.model.trust.AuditHead;
 import io.mirach.ops.chaos.history.Violation;
 import io.mirach.protocol.HttpEndpoint;
@@ -324,10 +325,10 @@ public final class Cluster implements AutoCloseable {
                         name,
                         sizeBytes,
                         extentBytes,
-                        false,
                         VolumeLabels.NONE,
                         Optional.empty(),
-                        zoned ? Optional.of(ZonedPool.NAME) : Optional.empty()));
+                        zoned ? Optional.of(ZonedPool.NAME) : Optional.empty(),
+                        VolumeOptions.Change.NONE));
         await(
                 "volume " + name + " to be known to every placement group",
                 () -> admin.volume(name).state() == Volume.State.AVAILABLE);

@@ -43,6 +43,8 @@ final class Joining {
                                         List.of(),
                                         List.of(),
                                         OptionalLong.of(TOKEN_LIFE.toMillis()),
+                                        Optional.empty(),
+                                        Optional.empty(),
                                         Optional.empty()))
                         .token();
         return Credentials.ofUser(

@@ -69,7 +69,7 @@ final class ChangingGroup implements AutoCloseable {
         this.voters = List.copyOf(hosts.subList(0, VOTERS));
         this.spare = hosts.get(VOTERS);
         this.target = voters;
-        RaftGroupMembers members = new RaftGroupMembers(group, peers(voters));
+        RaftGroupMembers members = new RaftGroupMembers(group, peers(voters), Optional.empty());
         for (KillableHost voter : voters) {
             require(voter.host().orElseThrow().createGroup(members), voter + " to have a replica");
         }
@@ -176,7 +176,7 @@ final class ChangingGroup implements AutoCloseable {
                     spare.host()
                             .orElseThrow()
                             .createLearner(
-                                    new RaftGroupMembers(group, peers(voters)),
+                                    new RaftGroupMembers(group, peers(voters), Optional.empty()),
                                     spare.peer(),
                                     without),
                     spare + " to have a replica");

@@ -1,9 +1,11 @@
 package io.mirach.ops.chaos.members;
 
+import io.mirach.raft.LogSpace;
 import io.mirach.raft.LoopbackPorts;
 import io.mirach.raft.Peer;
 import io.mirach.raft.RaftHost;
 import io.mirach.raft.RaftHostConfig;
+import io.mirach.raft.RaftMemory;
 import io.mirach.raft.ReadLease;
 import io.mirach.raft.ReplicaStatus;
 import io.mirach.raft.ReplicatedLog;
@@ -125,7 +127,9 @@ final class KillableHost {
                         defaults.maxQueuedBytes(),
                         defaults.checkpointBytes(),
                         defaults.logRetentionBytes(),
-                        next.links);
+                        next.links,
+                        RaftMemory.OF_PROCESS,
+                        LogSpace.UNLIMITED);
         try {
             Files.createDirectories(directory);
             next.host = Optional.of(RatisHost.start(config, next, leases, next));

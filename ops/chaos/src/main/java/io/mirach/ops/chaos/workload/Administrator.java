@@ -127,7 +127,7 @@ public final class Administrator {
                                     ? admin.volume(name)
                                     : admin.cloneVolume(
                                             parent,
-                                            new CloneRequest(name, snapshot, Optional.empty()));
+                                            CloneRequest.of(name, snapshot, Optional.empty()));
                     if (clone.state() != Volume.State.AVAILABLE) {
                         throw AdminOrders.unsure(name + " is " + clone.state());
                     }

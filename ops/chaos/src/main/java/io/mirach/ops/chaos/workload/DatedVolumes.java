@@ -56,7 +56,7 @@ public final class DatedVolumes {
                         again -> {
                             if (!exists(name)) {
                                 admin.createVolume(
-                                        new CreateVolumeRequest(
+                                        CreateVolumeRequest.of(
                                                 name,
                                                 Volume.MIN_SIZE_BYTES,
                                                 Volume.DEFAULT_EXTENT_BYTES));

@@ -26,6 +26,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -96,7 +97,7 @@ class KilledLogTest {
                         group -> counter,
                         (from, to, question, claims) -> CompletableFuture.completedFuture(Set.of()),
                         (what, cause) -> {})) {
-            host.createGroup(new RaftGroupMembers(GROUP, List.of(self)))
+            host.createGroup(new RaftGroupMembers(GROUP, List.of(self), Optional.empty()))
                     .get(LIMIT_SECONDS, TimeUnit.SECONDS);
             assertThat(counter.leads.await(LIMIT_SECONDS, TimeUnit.SECONDS)).isTrue();
             ReplicatedLog<Integer> log = host.<Integer>log(GROUP).orElseThrow();

@@ -200,6 +200,7 @@ final class BackedUpVolume {
                         Optional.empty(),
                         Optional.empty(),
                         Optional.of(name),
+                        Optional.empty(),
                         Optional.empty());
         await(
                 "the restore of " + name,

@@ -237,6 +237,7 @@ final class DirectClient {
                             identity,
                             offsetBytes,
                             false,
+                            false,
                             Checksum.perBlock(offsetBytes, data),
                             data),
                     allocator);

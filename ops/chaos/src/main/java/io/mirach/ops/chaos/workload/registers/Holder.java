@@ -25,7 +25,8 @@ final class Holder implements AutoCloseable {
                     Duration.ofSeconds(10),
                     Duration.ofSeconds(20),
                     16_384,
-                    64L << 20);
+                    64L << 20,
+                    Credentials.NONE);
 
     private final String gateway;
     private final MirachClient client;

@@ -1,4 +1,4 @@
-package io.mirach.server.metadata;
+package io.mirach.server.metadata.trust;
 
 import io.mirach.model.trust.Grant;
 

@@ -1,5 +1,6 @@
-package io.mirach.server.metadata;
+package io.mirach.server.metadata.audit;
 
+import java.util.Objects;
 import io.mirach.model.VolumeLabels;
 import io.mirach.model.trust.AuditEvent;
 import io.mirach.model.trust.AuditHead;
@@ -45,7 +46,7 @@ public final class AuditLog {
     }
 
     /** Of stored records, by number. */
-    static AuditLog of(TreePMap<Long, AuditRecord> records, long delivered) {
+    public static AuditLog of(TreePMap<Long, AuditRecord> records, long delivered) {
         AuditLog log = EMPTY.deliveredUpTo(delivered);
         for (AuditRecord record : records.values()) {
             log = log.plus(record);
@@ -53,7 +54,7 @@ public final class AuditLog {
         return log;
     }
 
-    TreePMap<Long, AuditRecord> records() {
+    public TreePMap<Long, AuditRecord> records() {
         return records;
     }
 
@@ -62,7 +63,7 @@ public final class AuditLog {
         return delivered;
     }
 
-    AuditLog deliveredUpTo(long number) {
+    public AuditLog deliveredUpTo(long number) {
         return new AuditLog(records, number, shares, removals);
     }
 
@@ -72,10 +73,10 @@ public final class AuditLog {
     }
 
     public AuditHead head() {
-        return new AuditHead(newest(), records.isEmpty() ? "" : records.get(newest()).hash());
+        return new AuditHead(newest(), records.isEmpty() ? "" : numbered(newest()).hash());
     }
 
-    long oldest() {
+    public long oldest() {
         return records.isEmpty() ? 1 : records.firstKey();
     }
 
@@ -119,7 +120,7 @@ public final class AuditLog {
      *
      * @param kept how many stay; the oldest go
      */
-    AuditLog with(AuditEvent event, int kept) {
+    public AuditLog with(AuditEvent event, int kept) {
         AuditLog log = plus(next(event));
         while (log.records.size() > Math.max(1, kept)) {
             log = log.withoutOldest();
@@ -132,17 +133,19 @@ public final class AuditLog {
      * share} covers is appended again. Dropping records from the middle instead would leave gaps,
      * which nobody could tell from a forger's.
      */
-    AuditLog withinShares(AuditEvent event, int kept) {
+    public AuditLog withinShares(AuditEvent event, int kept) {
         AuditLog log = plus(next(event));
         for (int step = 0; step < MAX_STEPS && log.records.size() > Math.max(1, kept); step++) {
-            AuditRecord oldest = log.records.get(log.oldest());
+            AuditRecord oldest = log.numbered(log.oldest());
             AuditLog rest = log.withoutOldest();
             log = log.shares.covers(oldest, kept) ? rest.plus(log.copyOf(oldest)) : rest;
         }
         return log;
     }
 
-    private AuditRecord copyOf(AuditRecord record) {
+    private AuditRecord numbered(long number) { return Objects.requireNonNull(records.get(number)); }
+
+private AuditRecord copyOf(AuditRecord record) {
         return next(record.event())
                 .as(new AuditRecord.Copy(record.firstNumber(), isOfRemovedProject(record)));
     }
@@ -160,7 +163,7 @@ public final class AuditLog {
     }
 
     private AuditLog withoutOldest() {
-        AuditRecord record = records.get(oldest());
+        AuditRecord record = numbered(oldest());
         return new AuditLog(
                 records.minusFirstEntry(),
                 delivered,

@@ -1,4 +1,4 @@
-package io.mirach.server.metadata;
+package io.mirach.server.metadata.audit;
 
 import io.mirach.model.ClusterImage;
 import io.mirach.model.VolumeId;
@@ -15,24 +15,18 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** What the audit log says of an order, from level 4 on. Pure. */
-final class AuditEvents {
+public final class AuditEvents {
     private static final Pattern BEHIND_SUBJECT = Pattern.compile("^(\\S+ /v1/[^/?]+)[/?].*");
 
     private AuditEvents() {}
 
     /**
-     * None if the order succeeded and changed nothing. Else at least one for each project whose
-     * volumes it changed.
+     * At least one for each project whose volumes it changed.
      *
      * @param order without target and outcome
      */
-    static List<AuditEvent> of(AuditEvent order, MetaState before, MetaTransition done) {
-        ErrorCode outcome = done.reply().code();
-        if (outcome == ErrorCode.OK && done.next().equals(before)) {
-            return List.of();
-        }
-        ClusterImage from = before.image().orElseThrow();
-        ClusterImage to = done.next().image().orElseThrow();
+    public static List<AuditEvent> of(
+            AuditEvent order, ClusterImage from, ClusterImage to, ErrorCode outcome) {
         Set<String> all = new LinkedHashSet<>();
         Map<String, Set<String>> byProject = new LinkedHashMap<>();
         to.volumesChangedSince(from).stream()
@@ -102,15 +96,15 @@ final class AuditEvents {
     /**
      * An event of a project that is gone belongs to none: the next of that name must not read it.
      */
-    static MetaState append(MetaState state, List<AuditEvent> events, int kept) {
-        AuditLog log = state.audit();
+    public static AuditLog append(
+            AuditLog before, ClusterImage image, List<AuditEvent> events, int kept) {
+        AuditLog log = before;
         for (AuditEvent event : events) {
-            boolean gone =
-                    !state.image().orElseThrow().hasProject(event.project()) || log.isLate(event);
+            boolean gone = !image.hasProject(event.project()) || log.isLate(event);
             log =
                     log.withinShares(
                             gone ? event.ended(event.target(), "", event.outcome()) : event, kept);
         }
-        return state.with(log);
+        return log;
     }
 }

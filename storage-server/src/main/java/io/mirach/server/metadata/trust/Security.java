@@ -1,4 +1,4 @@
-package io.mirach.server.metadata;
+package io.mirach.server.metadata.trust;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSetter;
@@ -39,7 +39,7 @@ public record Security(
     private static final int MAX_TRUST_BYTES = 900_000;
     private static final long BYTES_PER_GRANT = 60;
     private static final int MAX_INVITATIONS = 2000;
-    static final int MAX_ENROLLED = 1000;
+    public static final int MAX_ENROLLED = 1000;
     // What platforms cannot take, so that administrators can still make tokens and add nodes.
     private static final int RESERVED_TRUST_BYTES = MAX_TRUST_BYTES / 4;
 
@@ -101,11 +101,11 @@ public record Security(
                 .keeping((digest, code) -> code.expiresAtMs() > nowMs);
     }
 
-    Security withClosed(boolean closed) {
+    public Security withClosed(boolean closed) {
         return with(trust.withClosed(closed));
     }
 
-    Security with(Authority next) {
+    public Security with(Authority next) {
         return next.equals(authority)
                 ? this
                 : new Security(
@@ -116,7 +116,7 @@ public record Security(
                         revoked);
     }
 
-    Security certified(String digest, Issued issued) {
+    public Security certified(String digest, Issued issued) {
         return trust.ofKey(digest).isEmpty()
                 ? this
                 : new Security(
@@ -128,7 +128,7 @@ public record Security(
     }
 
     /** Remembers the keys that an earlier trust had and this one lacks. */
-    Security withRevokedKeysOf(Trust earlier) {
+    public Security withRevokedKeysOf(Trust earlier) {
         Map<String, String> all = new HashMap<>(revoked);
         earlier.grants()
                 .forEach(
@@ -146,7 +146,7 @@ public record Security(
     }
 
     /** With the unused codes of an earlier state again. */
-    Security withOpenCodesOf(Security earlier) {
+    public Security withOpenCodesOf(Security earlier) {
         Map<String, Invitation> open =
                 kept(earlier.invitations, (digest, code) -> code.usedBy().isEmpty());
         return new Security(
@@ -223,7 +223,7 @@ public record Security(
     }
 
     /** Trusts a key or token. */
-    Security grant(String digest, Grant grant, boolean replace, long nowMs) {
+    public Security grant(String digest, Grant grant, boolean replace, long nowMs) {
         Grant known = trust.grants().get(digest);
         if (grant.equals(known)) {
             return this;
@@ -250,7 +250,7 @@ public record Security(
      * Trusts the key of a gateway for one project's orders. It replaces nothing, and may be
      * repeated.
      */
-    Security enrol(String digest, String name, String project, long nowMs) {
+    public Security enrol(String digest, String name, String project, long nowMs) {
         if (trust.ofKey(digest)
                 .filter(known -> known.name().equals(name) && known.isForOrdersOf(project))
                 .isPresent()) {
@@ -277,19 +277,19 @@ public record Security(
                             "project " + project + " has " + MAX_ENROLLED + " gateways already")
                     .withRemedy("remove those that are gone: mirach gateway rm NAME");
         }
-        Rights.requireOwnId(this, digest);
+        TrustRules.requireOwnId(this, digest);
         Security next = grant(digest, Grant.forOrdersOf(project, name), false, nowMs);
         requireWithin(next.trust, MAX_TRUST_BYTES - RESERVED_TRUST_BYTES);
         return next;
     }
 
-    static MirachException nameTaken(String gateway) {
+    public static MirachException nameTaken(String gateway) {
         return new MirachException(ErrorCode.CONFLICT, "another gateway is named '" + gateway + "'")
                 .withRemedy("choose another name, or remove that gateway first");
     }
 
     /** Has a token end one life from now. One that has ended stays so. */
-    Security renew(String digest, long nowMs) {
+    public Security renew(String digest, long nowMs) {
         Grant grant =
                 trust.ofToken(digest, nowMs)
                         .orElseThrow(

@@ -1,4 +1,4 @@
-package io.mirach.server.metadata;
+package io.mirach.server.metadata.trust;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.trust.Sha256;
@@ -23,10 +23,6 @@ public record Authority(
         Objects.requireNonNull(certificates, "certificates");
         Objects.requireNonNull(chain, "chain");
         Objects.requireNonNull(privateKey, "privateKey");
-    }
-
-    public Authority(String certificates, String chain, String privateKey) {
-        this(certificates, chain, privateKey, Optional.empty());
     }
 
     /** Tells it from those before and after it. */

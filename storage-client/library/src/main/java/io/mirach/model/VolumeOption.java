@@ -1,0 +1,32 @@
+package io.mirach.model;
+
+import java.util.List;
+
+/**
+ * A plain setting of a volume: anyone who may change the volume may set it, and clones and backups
+ * keep it.
+ *
+ * @param name its field in JSON
+ * @param type Boolean, Integer, Long, String, or an enum or record, which validates its values
+ * @param byDefault never changes after a release, since defaults are not stored
+ * @param level the {@link ClusterLevel} that introduced it
+ * @param description for the API's description
+ */
+public record VolumeOption<T>(
+        String name, Class<T> type, T byDefault, int level, String description) {
+    public static final VolumeOption<Boolean> STRICT_READS =
+            new VolumeOption<>(
+                    "strictReads",
+                    Boolean.class,
+                    false,
+                    0,
+                    "whether the leader asks a majority before each read, instead of trusting its"
+                            + " lease");
+
+    public static final List<VolumeOption<?>> ALL = List.of(STRICT_READS);
+
+    /** The first release expects its fields in JSON. Later ones appear only when they are set. */
+    public boolean alwaysWritten() {
+        return level == 0;
+    }
+}

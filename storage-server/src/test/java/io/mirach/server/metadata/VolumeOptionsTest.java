@@ -1,0 +1,82 @@
+package io.mirach.server.metadata;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.mirach.model.ClusterLevel;
+import io.mirach.model.VolumeId;
+import io.mirach.model.VolumeOption;
+import io.mirach.model.VolumeOptions;
+import io.mirach.model.backup.SavedVolume;
+import io.mirach.protocol.Json;
+import io.netty.buffer.Unpooled;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class VolumeOptionsTest {
+    private static final VolumeId ID = new VolumeId(1);
+    private static final VolumeOptions STRICT =
+            VolumeOptions.DEFAULT.with(VolumeOption.STRICT_READS, true);
+    private static final String CREATE =
+            """
+            {"command":"create-volume","name":"db","sizeBytes":1048576,"extentBytes":65536,\
+            "slots":[1],"createdAtMs":7,"strictReads":true,\
+            "labels":{"project":"default","tags":{}}}""";
+    private static final String SAVED =
+            """
+            {"name":"db","sizeBytes":1048576,"labels":{"project":"default","tags":{}},\
+            "limits":{"readIops":0,"writeIops":0,"readBytesPerSecond":0,"writeBytesPerSecond":0,\
+            "burstMs":1000},"strictReads":true,"pool":"fast"}""";
+
+    private static MetaCommand decode(String json) {
+        return MetaCommandCodec.decode(
+                Unpooled.wrappedBuffer(("\2" + json).getBytes(StandardCharsets.UTF_8)));
+    }
+
+    @Test
+    void aReleasedLogEntryKeepsItsBytes() throws IOException {
+        var command = (VolumeCommand.CreateVolume) decode(CREATE);
+        assertThat(command.options()).isEqualTo(STRICT);
+        assertThat(command.level()).isZero();
+        assertThat(Json.mapper().writeValueAsString(command)).isEqualTo(CREATE);
+    }
+
+    @Test
+    void aLogEntryWithAnUnknownOrMissingOptionIsNotApplied() {
+        for (String fields :
+                List.of(
+                        "",
+                        "\"strictReads\":true,\"later\":1,",
+                        "\"strictReads\":true,\"options\":{\"strictReads\":true},")) {
+            assertThatThrownBy(
+                            () -> decode(CREATE.replace("\"strictReads\":true,", fields)), fields)
+                    .hasMessageContaining("cannot read");
+        }
+    }
+
+    @Test
+    void aBackupKeepsItsBytesAndUnknownFieldsAreSkipped() throws IOException {
+        String newer = SAVED.replace("\"strictReads\"", "\"later\":{\"a\":[1]},\"strictReads\"");
+        SavedVolume saved = Json.mapper().readValue(newer, SavedVolume.class);
+        assertThat(saved.options()).isEqualTo(STRICT);
+        assertThat(Json.mapper().writeValueAsString(saved)).isEqualTo(SAVED);
+    }
+
+    @Test
+    void belowLevelFiveTheReleasedCommandIsLogged() throws IOException {
+        var command = new VolumeCommand.SetOptions(ID, STRICT.asChange());
+        assertThat(command.level()).isEqualTo(5);
+        assertThat(command.at(new ClusterLevel(4, 5)))
+                .isEqualTo(new VolumeCommand.SetStrictReads(ID, true));
+        assertThat(command.at(new ClusterLevel(5, 5)))
+                .isEqualTo(decode(Json.mapper().writeValueAsString(command)));
+    }
+
+    @Test
+    void anOptionThatIsResetLeavesNoTrace() {
+        assertThat(STRICT.with(VolumeOptions.Change.NONE)).isEqualTo(STRICT);
+        assertThat(STRICT.with(VolumeOption.STRICT_READS, false)).isEqualTo(VolumeOptions.DEFAULT);
+    }
+}
