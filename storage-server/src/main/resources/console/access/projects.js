@@ -57,7 +57,7 @@ export const QUOTA_COLUMNS = [
     title: "Trash",
     look: "medium",
     cell: ({ trashBytes, quota }) =>
-      trashBytes === null ? NOTHING : usage(trashBytes, quota.maxTrashBytes ?? -1, size),
+      trashBytes == null ? NOTHING : usage(trashBytes, quota.maxTrashBytes ?? -1, size),
   },
 ];
 
@@ -118,13 +118,13 @@ const setQuota = (project) =>
   action(project ? "Edit quota" : "Create project", "ADMINISTER", async () => {
     // One route creates and changes, so it would not refuse a name that is taken.
     const taken = project ? [] : (await projectChoices()).flat();
-    const { maxBytesInPools = {}, ...quota } = project?.quota ?? {};
+    const { maxBytesInPools, ...quota } = project?.quota ?? {};
     const example = project ? "No limit" : "Optional";
     const { fields, changes } = limitFields(QUOTAS, -1, quota, example);
     const pools = limitFields(
       (await poolNames()).map(quotaIn),
       -1,
-      renamed(maxBytesInPools, (pool) => IN + pool),
+      renamed(maxBytesInPools ?? {}, (pool) => IN + pool),
       example,
     );
     return {

@@ -1,81 +1,250 @@
-// The API's answers, as far as the console reads them. /v1/openapi.json describes them in full.
-// ConsoleViewsTest compares the two.
+// Generated from /v1/openapi.json by ConsoleViewsTest with -Dmirach.generate=true. Do not edit.
 
-export type Health = "OK" | "WARN" | "ERROR";
-export type Permission =
-  | "OBSERVE"
-  | "SEE_VOLUMES"
-  | "CHANGE_VOLUMES"
-  | "PURGE"
-  | "LIMIT"
-  | "ENROL"
-  | "MAINTAIN"
-  | "ADMINISTER"
-  | "SEE_ACCESS"
-  | "GRANT"
-  | "SEE_AUDIT";
-export type Tags = Record<string, string>;
+export * from "./parts.js";
 
-export type Session = { role: string; name: string; projects: string[]; permissions: string[]; node: string };
-
-export type Rate = "readIops" | "writeIops" | "readBytesPerSecond" | "writeBytesPerSecond";
-export type Measure = Rate | "p99Ms";
-export type Load = Record<Measure, number>;
-export type LoadHistory = Record<Measure, (number | null)[]> & { firstMs: number; stepMs: number };
-
-export type Problem = {
+export type Access = {
+  id: string;
+  kind: AccessKind;
+  role: Role;
+  name: string;
+  projects: string[];
+  expiresAtMs: number;
+  outdated: boolean;
+  ordersOf?: string | null;
+  backups?: boolean | null;
+};
+export type AccessKind = "KEY" | "TOKEN" | "CODE";
+export type AdviceItem = {
   severity: Health;
-  code: string;
-  detail: string;
-  remedy: string;
+  finding: string;
+  command: string;
   effect: string;
-  items: string[];
 };
-export type Condition = { health: Health; problems: Problem[] };
-
-export type Overview = Condition & {
-  volumes: { total: number; attached: number; degraded: number; unserved: number; provisionedBytes: number };
-  cluster: Cluster | null;
-  levelling?: Levelling | null;
+export type Attachment = {
+  volume: string;
+  epoch: number;
+  mode: AttachmentMode;
+  gateway: string;
+  host: string;
+  state: AttachmentState;
+  grantedAtMs: number;
+  ageMs: number;
+  expiresInMs: number;
+  revokedBecause: string;
+  migration?: AttachmentMigration | null;
+  nbdUris: string[];
+  nqn?: string | null;
 };
+export type AttachmentMigration = {
+  from: string;
+  to: string;
+  leftMs: number;
+};
+export type AttachmentMode = "READ_WRITE" | "READ_ONLY" | "SHARED";
+export type AttachmentState = "PENDING" | "LIVE" | "RELEASING";
+export type AuditEvent = {
+  timeMs: number;
+  actor: string;
+  role: Role;
+  address: string;
+  action: string;
+  detail: string;
+  target: string;
+  project: string;
+  outcome: string;
+};
+export type AuditRecord = {
+  number: number;
+  event: AuditEvent;
+  previous: string;
+  hash: string;
+  copy?: AuditRecordCopy | null;
+  intact?: boolean;
+};
+export type AuditRecordCopy = {
+  of: number;
+  projectRemoved: boolean;
+};
+export type Backup = {
+  number: number;
+  takenAtMs: number;
+  sizeBytes: number;
+  dataBytes: number;
+  addedBytes: number;
+  lockedUntilMs: number;
+  verifiedAtMs: number;
+  damaged: boolean;
+};
+export type BackupId = {
+  chain: string;
+  number: number;
+};
+export type BackupProblem = {
+  code: string;
+  message: string;
+  remedy: string;
+};
+export type BackupRule = {
+  everyMs: number;
+  keepMs: number;
+  lock?: boolean;
+};
+export type BackupStore = {
+  name: string;
+  address: string;
+  id: string;
+  writable: boolean;
+  locks: boolean;
+};
+export type BackupSummary = {
+  workers: string[];
+  stores: number;
+  withBackups: number;
+  withoutBackups: number;
+  standbys: number;
+};
+export type Chain = {
+  id: string;
+  store: string;
+  volume: string;
+  volumeId: number;
+  project: string;
+  key: string;
+  state: ChainState;
+  begunAtMs: number;
+  rules: BackupRule[];
+  together: string[];
+  backups: number;
+  newest?: Backup | null;
+  lastNumber: number;
+  backingUp: boolean;
+  late: boolean;
+  successor?: string | null;
+  upkeep: boolean;
+  progress?: JobProgress | null;
+  upkeepProgress?: JobProgress | null;
+  problem?: BackupProblem | null;
+  upkeepProblem?: BackupProblem | null;
+};
+export type ChainState = "SCHEDULED" | "DEMOTED" | "ENDED" | "REMOVING";
 export type Cluster = {
+  metaLeader?: string | null;
   nodes: number;
   nodesUp: number;
   gateways: number;
   gatewaysUp: number;
-  pgs: { total: number; healthy: number; degraded: number; unserved: number };
-  advice: { finding: string; command: string; effect: string }[];
-  mayFail: { nodes: string[]; neededNodes: string[]; zones: string[]; neededZones: string[] };
-  space: {
-    totalBytes: number;
-    usedBytes: number;
-    availableBytes: number;
-    growthBytesPerDay: number | null;
-    fullInMs: number | null;
-    observedMs: number;
-  };
+  pgs: StatusPgCounts;
+  advice: AdviceItem[];
+  mayFail: OverviewMayFail;
+  space: OverviewSpace;
   work: Work[];
   moreWork: number;
 };
-export type Work = {
-  kind: string;
-  pg: number;
-  node: string | null;
-  from: string | null;
-  percent: number | null;
-  leftBytes: number | null;
-  secondsLeft: number | null;
-  problem: string | null;
+export type DfFill = "OK" | "NEAR_FULL" | "FULL";
+export type Disk = {
+  node: string;
+  id?: string | null;
+  path: string;
+  device: string;
+  state: DiskState;
+  reason: string;
+  draining: boolean;
+  replicas: number;
+  leaving: number;
+  stuck?: string | null;
+  capacityBytes: number;
+  usedBytes: number;
+  availableBytes: number;
+  deviceClass: string;
+  liveBytes: number;
 };
-
+export type DiskState = "SERVING" | "OPENING" | "FAILED" | "MISSING" | "STOPPED" | "UNUSED" | "UNKNOWN";
+export type EndedExport = {
+  volume: string;
+  reason: string;
+};
+export type Explanation = {
+  volume: string;
+  writes: TimeSpent;
+  reads: TimeSpent;
+  hints: string[];
+  missing: string[];
+};
+export type FoundRecords = {
+  records: AuditRecord[];
+  next?: number | null;
+};
+export type FoundVolume = {
+  id: number;
+  name: string;
+  project: string;
+  tags: Record<string, string>;
+  sizeBytes: number;
+  allocatedBytes?: number | null;
+  state: VolumeState;
+  health: Health;
+  snapshots: number;
+  gateways: string[];
+  orderedAt: string[];
+  createdAtMs: number;
+  load?: Load | null;
+  hosts: string[];
+};
+export type FoundVolumes = {
+  total: number;
+  matching: number;
+  allocatedAgeMs?: number | null;
+  volumes: FoundVolume[];
+};
+export type Gateway = {
+  name: string;
+  host: string;
+  nbdUris: string[];
+  state: GatewayState;
+  lastSeenMs: number;
+  volumes: string[];
+  ended: EndedExport[];
+  httpAddress?: string | null;
+  nvmeUris: string[];
+};
+export type GatewayState = "UP" | "DOWN";
+export type Health = "OK" | "WARN" | "ERROR";
+export type HostOrder = {
+  volume: string;
+  host: string;
+  mode: AttachmentMode;
+  subsystem: string;
+  namespace: string;
+  addresses: string[];
+  paths: HostPath[];
+};
+export type HostPath = {
+  gateway: string;
+  gatewayHost: string;
+  nvmeUris: string[];
+  holds: boolean;
+  state?: PathState | null;
+  connected: boolean;
+};
+export type JobProgress = {
+  worker: string;
+  doneBytes: number;
+  totalBytes: number;
+  leftMs?: number | null;
+};
+export type Labels = {
+  project?: string;
+  tags?: Record<string, string>;
+};
+export type LayoutLevelling = "ON" | "PAUSED" | "STOPPED";
 export type Levelling = {
-  state: "ON" | "PAUSED" | "STOPPED";
-  moving: Move[];
+  state: LayoutLevelling;
+  moving: LevellingMoving[];
   waiting: number;
   leftBytes: number;
-  secondsLeft: number | null;
+  secondsLeft?: number | null;
 };
-export type Move = {
+export type LevellingMoving = {
   placementGroup: number;
   fromNode: string;
   fromPath: string;
@@ -84,75 +253,299 @@ export type Move = {
   bytes: number;
   leftBytes: number;
 };
+export type Limits = {
+  readIops: number;
+  writeIops: number;
+  readBytesPerSecond: number;
+  writeBytesPerSecond: number;
+  burstMs: number;
+};
+export type Load = {
+  readIops: number;
+  writeIops: number;
+  readBytesPerSecond: number;
+  writeBytesPerSecond: number;
+  p99Ms: number;
+};
+export type LoadHistory = {
+  firstMs: number;
+  stepMs: number;
+  readIops: (number | null)[];
+  writeIops: (number | null)[];
+  readBytesPerSecond: (number | null)[];
+  writeBytesPerSecond: (number | null)[];
+  p99Ms: (number | null)[];
+};
+export type Members = {
+  clusterId?: string | null;
+  initialised: boolean;
+  metaLeader?: string | null;
+  mapVersion: number;
+  metaNodes: string[];
+  nodes: StorageNode[];
+  outage?: Outage | null;
+};
+export type NbdExport = {
+  volume: string;
+  gateway: string;
+  mode: AttachmentMode;
+  nbdUris: string[];
+};
+export type NodeDutyState = "JOINING" | "IN_SERVICE" | "DRAINING";
+export type NodeSummaryState = "UP" | "DOWN";
+export type Outage = {
+  ageMs: number;
+  detail: string;
+  remedy: string;
+};
+export type Overview = {
+  health: Health;
+  problems: Problem[];
+  load?: Load | null;
+  volumes: OverviewVolumes;
+  cluster?: Cluster | null;
+  levelling?: Levelling | null;
+};
+export type OverviewMayFail = {
+  nodes: string[];
+  neededNodes: string[];
+  zones: string[];
+  neededZones: string[];
+};
+export type OverviewSpace = {
+  totalBytes: number;
+  usedBytes: number;
+  availableBytes: number;
+  growthBytesPerDay?: number | null;
+  fullInMs?: number | null;
+  observedMs: number;
+};
+export type OverviewVolumes = {
+  total: number;
+  attached: number;
+  degraded: number;
+  unserved: number;
+  provisionedBytes: number;
+};
+export type OverviewWorkKind = "REPAIR" | "MOVE" | "PROOF" | "SCRUB";
+export type Parent = {
+  volume: string;
+  snapshot?: string | null;
+  flattening: boolean;
+};
+export type PathState = "OPTIMIZED" | "NON_OPTIMIZED" | "INACCESSIBLE";
+export type Permission =
+  | "PUBLIC"
+  | "LOCATE"
+  | "OBSERVE"
+  | "SEE_VOLUMES"
+  | "CHANGE_VOLUMES"
+  | "PURGE"
+  | "USE_BLOCKS"
+  | "LIMIT"
+  | "SEE_CAPACITY"
+  | "ENROL"
+  | "RENEW_TOKEN"
+  | "MAINTAIN"
+  | "ADMINISTER"
+  | "SEE_ACCESS"
+  | "GRANT"
+  | "LOG_OUT"
+  | "CLOSE"
+  | "SEE_AUDIT"
+  | "VERIFY_AUDIT"
+  | "AT_THE_NODE"
+  | "OFFER"
+  | "FOLLOW_TRUST"
+  | "RENEW"
+  | "REPLICATE"
+  | "ENTER"
+  | "OPEN_CONSOLE"
+  | "SEE_ERASURES"
+  | "RUN_BACKUPS";
+export type PlacedDisk = {
+  disk: Disk;
+  leaders: number;
+  fill: DfFill;
+  slow: boolean;
+};
+export type PlacedNode = {
+  node: StorageNode;
+  metaLeader: boolean;
+  mayFail: boolean;
+  leaders: number;
+  load?: Load | null;
+  remedy: string;
+  disks: PlacedDisk[];
+};
 export type Pool = {
   name: string;
   deviceClass: string;
   replicas: number;
-  domain: "NODE" | "RACK" | "ZONE";
-  leadingZone: string | null;
+  domain: PoolDomain;
+  leadingZone?: string | null;
   placementGroups: number;
+  followsDisks: boolean;
   ready: boolean;
-  maxBytes: number | null;
-  totalBytes: number | null;
-  freeBytes: number | null;
+  maxBytes?: number | null;
+  totalBytes?: number | null;
+  freeBytes?: number | null;
   provisionedBytes: number;
 };
-
-/** What all views of a volume have. */
-export type AnyVolume = {
+export type PoolDomain = "NODE" | "RACK" | "ZONE";
+export type Problem = {
+  severity: Health;
+  code: string;
+  detail: string;
+  remedy: string;
+  effect: string;
+  items: string[];
+};
+export type Project = {
+  name: string;
+  quota: ProjectQuota;
+  use: ProjectUse;
+  trashBytes?: number | null;
+  bytesInPools?: Record<string, number> | null;
+};
+export type ProjectQuota = {
+  maxBytes: number;
+  maxVolumes: number;
+  maxSnapshots: number;
+  maxTrashBytes?: number | null;
+  maxLockMs?: number | null;
+  maxBytesInPools?: Record<string, number> | null;
+};
+export type ProjectUse = {
+  bytes: number;
+  volumes: number;
+  snapshots: number;
+};
+export type Promotion = {
+  volumes: StandbyMember[];
+  caughtUp: boolean;
+};
+export type Protection = {
+  untilTakenAway: boolean;
+  lockedUntilMs: number;
+};
+export type Restore = {
+  id: number;
+  volume: string;
+  project: string;
+  store: string;
+  backup: BackupId;
+  takenAtMs: number;
+  state: RestoreState;
+  progress?: JobProgress | null;
+  problem?: BackupProblem | null;
+};
+export type RestoreState = "RUNNING" | "DONE" | "FAILED";
+export type Role =
+  | "viewer"
+  | "operator"
+  | "admin"
+  | "project-user"
+  | "project-admin"
+  | "platform"
+  | "auditor"
+  | "node"
+  | "gateway"
+  | "client"
+  | "local"
+  | "anyone"
+  | "stranger";
+export type Schedule = {
+  rules: SnapshotScheduleRule[];
+};
+export type Session = {
+  role: Role;
+  name: string;
+  projects: string[];
+  permissions: string[];
+  expiresAtMs: number;
+  node: string;
+};
+export type SnapshotScheduleRule = {
+  everyMs: number;
+  keepMs: number;
+};
+export type Standby = {
+  id: number;
+  store: string;
+  state: StandbyState;
+  volumes: StandbyMember[];
+  late: boolean;
+  progress?: JobProgress | null;
+  problem?: BackupProblem | null;
+};
+export type StandbyHeld = {
+  number: number;
+  takenAtMs: number;
+  snapshot: string;
+  last: boolean;
+};
+export type StandbyMember = {
+  volume: string;
+  project: string;
+  chain: string;
+  holds?: StandbyHeld | null;
+};
+export type StandbyState = "FOLLOWING" | "OPENING" | "SUSPENDED";
+export type StatusCopying = {
+  replicas: number;
+  waiting: number;
+  doneBytes: number;
+  leftBytes: number;
+  secondsLeft: number;
+};
+export type StatusPgCounts = {
+  total: number;
+  healthy: number;
+  degraded: number;
+  unserved: number;
+  copying?: StatusCopying | null;
+};
+export type StorageNode = {
+  name: string;
+  nativeAddress: string;
+  httpAddress: string;
+  zone: string;
+  rack: string;
+  labels: Record<string, string>;
+  state: NodeSummaryState;
+  lastSeenMs: number;
+  dataDirs: number;
+  duty: NodeDutyState;
+  maintenanceLeftMs: number;
+  replicas: number;
+};
+export type TimeSpent = {
+  perSecond: number;
+  meanMs: number;
+  p99Ms: number;
+  places: TimeSpentPlace[];
+  shared: boolean;
+};
+export type TimeSpentPlace = {
+  node: string;
+  dir: string;
+  stage: string;
+  meanMs: number;
+  share: number;
+};
+export type Topology = {
+  nodes: PlacedNode[];
+};
+export type Trashed = {
   id: number;
   name: string;
   sizeBytes: number;
-  allocatedBytes: number | null;
+  allocatedBytes?: number | null;
   snapshots: number;
+  trashedAtMs: number;
+  untilMs: number;
 };
-export type FoundVolume = AnyVolume & {
-  project: string;
-  tags: Tags;
-  state: string;
-  health: Health;
-  gateways: string[];
-  orderedAt: string[];
-  hosts?: string[];
-  load: Load | null;
-};
-export type FoundVolumes = { total: number; matching: number; allocatedAgeMs: number | null; volumes: FoundVolume[] };
-export type Trashed = AnyVolume & { trashedAtMs: number; untilMs: number };
-export type Volume = AnyVolume & {
-  state: string;
-  createdAtMs: number;
-  pool?: string;
-  strictReads: boolean;
-  resizingToBytes: number | null;
-  attachments: Attachment[];
-  exports: NbdExport[];
-  hosts?: HostOrder[];
-  limits: Limits;
-  labels: Labels;
-  schedule: Schedule | null;
-  parent: { volume: string; snapshot: string | null; flattening: boolean } | null;
-};
-export type Labels = { project: string; tags: Tags };
-export type Limits = Record<Rate, number> & { burstMs: number };
-export type Schedule = { rules: { everyMs: number; keepMs: number }[] };
-export type Mode = "READ_WRITE" | "READ_ONLY" | "SHARED";
-export type NbdExport = { gateway: string; mode: Mode; nbdUris: string[] };
-export type Attachment = NbdExport & {
-  host: string;
-  state: string;
-  ageMs: number;
-  expiresInMs: number;
-  migration: { from: string; to: string; leftMs: number } | null;
-  nqn?: string;
-};
-export type HostOrder = { volume: string; host: string; mode: Mode; namespace: string; paths: HostPath[] };
-export type HostPath = {
-  gateway: string;
-  nvmeUris: string[];
-  state: "OPTIMIZED" | "NON_OPTIMIZED" | "INACCESSIBLE" | null;
-  connected: boolean;
-};
-
 export type Tree = {
   complete: boolean;
   totalBytes: number;
@@ -163,136 +556,64 @@ export type Tree = {
 };
 export type TreeEntry = {
   key: string;
-  parent: string | null;
-  kind: "SNAPSHOT" | "HEAD" | "CLONE";
+  parent?: string | null;
+  kind: TreeKind;
   id: number;
   name: string;
   createdAtMs: number;
-  bytes: number | null;
+  sizeBytes: number;
+  bytes?: number | null;
   trashed: boolean;
   scheduled: boolean;
-  protection: { untilTakenAway: boolean; lockedUntilMs: number };
+  protection: Protection;
 };
-
-export type Explanation = { writes: TimeSpent; reads: TimeSpent; hints: string[]; missing: string[] };
-export type TimeSpent = {
-  perSecond: number;
-  meanMs: number;
-  p99Ms: number;
-  shared: boolean;
-  places: { node: string; dir: string; stage: string; meanMs: number; share: number }[];
-};
-
-export type Members = { metaNodes: string[]; nodes: StorageNode[]; outage: Outage | null };
-export type Outage = { detail: string; remedy: string };
-
-export type Topology = { nodes: PlacedNode[] };
-export type PlacedNode = {
-  node: StorageNode;
-  metaLeader: boolean;
-  mayFail: boolean;
-  leaders: number;
-  load: Load | null;
-  remedy: string;
-  disks: PlacedDisk[];
-};
-export type StorageNode = {
-  name: string;
-  httpAddress: string;
-  zone: string;
-  rack: string;
-  state: "UP" | "DOWN";
-  lastSeenMs: number;
-  duty: string;
-  maintenanceLeftMs: number;
-  replicas: number;
-};
-export type PlacedDisk = { disk: Disk; leaders: number; fill: "OK" | "NEAR_FULL" | "FULL"; slow: boolean };
-export type Disk = {
-  node: string;
-  id: string | null;
-  path: string;
-  device: string;
-  deviceClass?: string | null;
-  state: string;
-  reason: string;
-  draining: boolean;
-  replicas: number;
-  stuck: string | null;
-  capacityBytes: number;
-  usedBytes: number;
-  availableBytes: number;
-};
-
-export type Project = {
-  name: string;
-  quota: {
-    maxBytes: number;
-    maxVolumes: number;
-    maxSnapshots: number;
-    maxTrashBytes?: number;
-    maxLockMs?: number;
-    maxBytesInPools?: Record<string, number>;
-  };
-  use: { bytes: number; volumes: number; snapshots: number };
-  trashBytes: number | null;
-  bytesInPools?: Record<string, number> | null;
-};
-export type Gateway = {
-  name: string;
-  host: string;
-  nbdUris: string[];
-  nvmeUris?: string[];
-  state: "UP" | "DOWN";
-  volumes: string[];
-};
-export type Access = {
-  id: string;
-  kind: "KEY" | "TOKEN" | "CODE";
-  role: string;
-  name: string;
-  projects: string[];
-  ordersOf?: string;
-  backups?: boolean;
-  expiresAtMs: number;
-};
-export type AuditRecord = {
-  number: number;
-  event: { timeMs: number } & Record<
-    "actor" | "role" | "address" | "action" | "detail" | "target" | "project" | "outcome",
-    string
-  >;
-};
-export type FoundRecords = { records: AuditRecord[]; next: number | null };
-
-export type BackupStore = { name: string; writable: boolean };
-export type BackupSummary = { workers: string[]; stores: number; withBackups: number; withoutBackups: number };
-export type BackupRule = { everyMs: number; keepMs: number; lock: boolean };
-export type Backup = { number: number; takenAtMs: number; dataBytes: number; damaged: boolean };
-export type JobProgress = { doneBytes: number; totalBytes: number; leftMs: number | null };
-export type JobProblem = { message: string; remedy: string };
-export type Job = { store: string; progress: JobProgress | null; problem: JobProblem | null };
-export type Chain = Job & {
-  id: string;
+export type TreeKind = "SNAPSHOT" | "HEAD" | "CLONE";
+export type Unprotected = {
   volume: string;
-  state: "SCHEDULED" | "DEMOTED" | "ENDED" | "REMOVING";
-  rules: BackupRule[];
-  together: string[];
-  backups: number;
-  newest: Backup | null;
-  backingUp: boolean;
-  late: boolean;
-  successor: string | null;
-  upkeepProblem: JobProblem | null;
+  project: string;
+  sizeBytes: number;
+  scheduled: boolean;
 };
-export type Unprotected = { volume: string; project: string; sizeBytes: number; scheduled: boolean };
-export type Restore = Job & { id: number; volume: string; takenAtMs: number; state: "RUNNING" | "DONE" | "FAILED" };
-export type Standby = Job & {
+export type Volume = {
   id: number;
-  state: "FOLLOWING" | "OPENING" | "SUSPENDED";
-  late: boolean;
-  volumes: Member[];
+  name: string;
+  sizeBytes: number;
+  extentBytes: number;
+  allocatedBytes?: number | null;
+  state: VolumeState;
+  createdAtMs: number;
+  strictReads: boolean;
+  placementGroups: number[];
+  attachments: Attachment[];
+  exports: NbdExport[];
+  snapshots: number;
+  limits: Limits;
+  resizingToBytes?: number | null;
+  labels: Labels;
+  schedule?: Schedule | null;
+  parent?: Parent | null;
+  hosts: HostOrder[];
+  pool: string;
+  revision?: string | null;
 };
-export type Member = { volume: string; holds: { takenAtMs: number; last: boolean } | null };
-export type Promotion = { volumes: Member[]; caughtUp: boolean };
-export type VolumeBackups = { chains: Chain[]; standby: Standby | null; restore: Restore | null };
+export type VolumeBackups = {
+  chains: Chain[];
+  standby?: Standby | null;
+  restore?: Restore | null;
+};
+export type VolumeHealth = {
+  health: Health;
+  problems: Problem[];
+  load?: Load | null;
+};
+export type VolumeState = "CREATING" | "AVAILABLE" | "DELETING";
+export type Work = {
+  kind: OverviewWorkKind;
+  pg: number;
+  node?: string | null;
+  from?: string | null;
+  percent?: number | null;
+  leftBytes?: number | null;
+  secondsLeft?: number | null;
+  problem?: string | null;
+};

@@ -13,7 +13,7 @@ import { remedy } from "../ui/problems.js";
 /** @param {{volume: string}} row */
 export const volumeLink = ({ volume }) => a({ href: volumeHref(volume) }, volume);
 
-/** @param {{takenAtMs: number} | null} backup */
+/** @param {{takenAtMs: number} | null | undefined} backup */
 export const taken = (backup) => (backup ? moment(backup.takenAtMs, true) : quiet("None yet"));
 
 /** @param {BackupRule} rule */
@@ -33,7 +33,7 @@ const withJob = (state, { progress, problem }) =>
       note(
         dotted(
           `${size(progress.doneBytes)} of ${size(progress.totalBytes)}`,
-          progress.leftMs !== null && `${age(progress.leftMs)} left`,
+          progress.leftMs != null && `${age(progress.leftMs)} left`,
         ),
       ),
     ],

@@ -14,7 +14,7 @@
  * Fields for limits, and what was changed in them. Only that is sent, so a stale form undoes nobody's change.
  * @param {Limit[]} limits
  * @param {number} none the API's number for no limit
- * @param {Record<string, number | undefined>} current
+ * @param {Record<string, number | null | undefined>} current
  * @param {string} example what an empty field means
  */
 export function limitFields(limits, none, current, example) {

@@ -30,8 +30,8 @@ export function spaceCard({ volumes, problems }, { space }) {
 
 /** @param {Cluster["space"]} space */
 function forecast({ fullInMs, growthBytesPerDay }) {
-  if (fullInMs === null) {
-    return growthBytesPerDay === null ? quiet("Measuring the pace…") : "Not at this pace";
+  if (fullInMs == null) {
+    return growthBytesPerDay == null ? quiet("Measuring the pace…") : "Not at this pace";
   }
   if (fullInMs === 0) {
     return badge("ERROR", "Full now");

@@ -34,13 +34,13 @@ export function workCard({ work, moreWork }) {
 
 /** @param {Work} work */
 function task(work) {
-  const left = work.secondsLeft !== null && `${age(1000 * work.secondsLeft)} left`;
+  const left = work.secondsLeft != null && `${age(1000 * work.secondsLeft)} left`;
   const where = work.from && work.from !== work.node ? `${work.from} → ${work.node}` : work.node && `On ${work.node}`;
   return div(
     { class: "gauge" },
     p(
       span(`${DOING[work.kind] ?? worded(work.kind)} ${work.pg ? `pg${work.pg}` : "the meta group"}`),
-      quiet(work.percent === null ? "Waiting" : dotted(`${work.percent} %`, left)),
+      quiet(work.percent == null ? "Waiting" : dotted(`${work.percent} %`, left)),
     ),
     meter((work.percent ?? 0) / 100, work.problem ? "WARN" : "OK"),
     note(dotted(where, work.leftBytes && `${size(work.leftBytes)} to go`, work.problem)),

@@ -26,7 +26,7 @@ export const levellingCard = ({ state, moving, waiting, leftBytes, secondsLeft }
         moving.length ? `${plural(moving.length, "replica")} moving` : "Nothing is moving",
         waiting && `${count(waiting)} waiting`,
         leftBytes && `${size(leftBytes)} to go`,
-        secondsLeft !== null && `done in about ${age(1000 * secondsLeft)}`,
+        secondsLeft != null && `done in about ${age(1000 * secondsLeft)}`,
       ),
     ),
     moving.length > 0 &&

@@ -36,7 +36,7 @@ export function PoolsPage({ top }) {
         },
         { title: "Groups", look: "figure medium", cell: ({ placementGroups }) => count(placementGroups) },
         { title: "Size of volumes", cell: (pool) => usage(pool.provisionedBytes, pool.maxBytes ?? -1, size) },
-        all.some(({ freeBytes }) => freeBytes !== null) && {
+        all.some(({ freeBytes }) => freeBytes != null) && {
           title: "Free",
           cell: ({ freeBytes, totalBytes }) => span(size(freeBytes), quiet(` of ${size(totalBytes)}`)),
         },

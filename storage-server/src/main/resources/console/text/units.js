@@ -15,10 +15,10 @@ export const plural = (number, noun) => `${count(number)} ${noun}${number === 1 
 
 /**
  * In binary units, with at most one decimal, rounded down.
- * @param {number | null} bytes
+ * @param {number | null | undefined} bytes
  */
 export function size(bytes) {
-  if (bytes === null) {
+  if (bytes == null) {
     return NOTHING;
   }
   let power = 0;

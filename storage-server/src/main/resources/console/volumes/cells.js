@@ -54,7 +54,7 @@ export function volumeState({ state, health, gateways, hosts }) {
   return gateways.length || hosts?.length ? badge("OK", "Attached") : badge("IDLE", "Detached");
 }
 
-/** @param {Load | null} load */
+/** @param {Load | null | undefined} load */
 export const iopsOf = (load) => (load ? load.readIops + load.writeIops : 0);
 
 /** @type {(title: string, text: (load: Load) => string) => Column<FoundVolume>} */

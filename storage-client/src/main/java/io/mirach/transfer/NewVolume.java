@@ -47,7 +47,8 @@ final class NewVolume {
 
     CreateVolumeRequest request(Optional<String> pool) {
         VolumeLabels labels = new VolumeLabels(VolumeLabels.DEFAULT_PROJECT, Map.of(TAG, mark));
-        return new CreateVolumeRequest(name, sizeBytes, 0, labels, Optional.empty(), pool, VolumeOptions.Change.NONE);
+        return new CreateVolumeRequest(
+                name, sizeBytes, 0, labels, Optional.empty(), pool, VolumeOptions.Change.NONE);
     }
 
     ChosenVolume create(Optional<String> pool) throws InterruptedException {

@@ -52,9 +52,9 @@ export const editLabels = (volumes, current) =>
     ],
     plan(values) {
       const written = readTags(values.tags);
-      const tags = Object.fromEntries(Object.entries(written).filter(([key, value]) => current?.tags[key] !== value));
+      const tags = Object.fromEntries(Object.entries(written).filter(([key, value]) => current?.tags?.[key] !== value));
       const untag = current
-        ? Object.keys(current.tags).filter((key) => !Object.hasOwn(written, key))
+        ? Object.keys(current.tags ?? {}).filter((key) => !Object.hasOwn(written, key))
         : wordsOf(values.untag);
       const project = (values.project !== current?.project && values.project) || undefined;
       const tag = writeTags(tags);

@@ -138,7 +138,7 @@ const deleteSnapshot = ({ volume, name, full, path, id, bytes, createdAtMs }) =>
   action("Delete snapshot", "CHANGE_VOLUMES", () => ({
     title: `Delete ${full}`,
     verb: "Delete",
-    about: bytes === null ? "" : `This frees ${size(bytes)}.`,
+    about: bytes == null ? "" : `This frees ${size(bytes)}.`,
     plan: () => ({
       orders: [order(mirach("snapshot rm", [full]), remove(path, id))],
       loss: {

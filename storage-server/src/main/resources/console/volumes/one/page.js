@@ -54,7 +54,7 @@ function Shown({ volume }) {
   const { view: condition } = usePoll(v1`/volumes/${name}/health`, 5000);
   return [
     heading(
-      [name, " ", platformName(labels.tags)],
+      [name, " ", platformName(labels.tags ?? {})],
       [
         volumeState({ state, health: condition?.health, gateways: gatewaysOf(volume), hosts: volume.hosts }),
         span(dotted(size(volume.sizeBytes), `project ${labels.project}`)),

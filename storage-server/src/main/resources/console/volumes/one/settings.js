@@ -14,7 +14,7 @@ import { tagLink } from "../cells.js";
 /** @param {Volume} volume */
 export function settingsCards(volume) {
   const { sizeBytes, allocatedBytes, parent, limits, schedule, labels } = volume;
-  const tags = writeTags(labels.tags);
+  const tags = writeTags(labels.tags ?? {});
   const reads = limitOf(limits.readIops, limits.readBytesPerSecond);
   const writes = limitOf(limits.writeIops, limits.writeBytesPerSecond);
   return [

@@ -3,7 +3,6 @@ package io.mirach.server.security;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import java.io.InputStream;
 import io.mirach.admin.DiskClient;
 import io.mirach.admin.DryRunRequest;
 import io.mirach.admin.DryRunRequest.Call;
@@ -29,6 +28,7 @@ import io.mirach.server.admin.http.Route;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.Pem;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.http.HttpClient;
@@ -280,7 +280,8 @@ class DryRunIT {
                         Map.of("MIRACH_ENDPOINT", "unix:" + cluster.socket(sent++ % 3)),
                         folder,
                         false,
-                        CliClock.system(), InputStream.nullInputStream());
+                        CliClock.system(),
+                        InputStream.nullInputStream());
         for (String line : List.of(command + " --dry-run", command)) {
             StringWriter text = new StringWriter();
             var cli =

@@ -1,11 +1,11 @@
 package io.mirach.server.metadata.audit;
 
-import java.util.Objects;
 import io.mirach.model.VolumeLabels;
 import io.mirach.model.trust.AuditEvent;
 import io.mirach.model.trust.AuditHead;
 import io.mirach.model.trust.AuditRecord;
 import io.mirach.protocol.ErrorCode;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -143,9 +143,11 @@ public final class AuditLog {
         return log;
     }
 
-    private AuditRecord numbered(long number) { return Objects.requireNonNull(records.get(number)); }
+    private AuditRecord numbered(long number) {
+        return Objects.requireNonNull(records.get(number));
+    }
 
-private AuditRecord copyOf(AuditRecord record) {
+    private AuditRecord copyOf(AuditRecord record) {
         return next(record.event())
                 .as(new AuditRecord.Copy(record.firstNumber(), isOfRemovedProject(record)));
     }

@@ -1,9 +1,9 @@
 package io.mirach.server.metadata.audit;
 
-import java.util.Objects;
 import io.mirach.model.trust.AuditEvent;
 import io.mirach.model.trust.AuditRecord;
 import io.mirach.model.trust.Role;
+import java.util.Objects;
 import org.pcollections.HashTreePMap;
 import org.pcollections.PMap;
 import org.pcollections.TreePSet;
@@ -43,14 +43,16 @@ record AuditShares(PMap<Share, TreePSet<Long>> numbers) {
 
     AuditShares without(AuditRecord record) {
         Share share = Share.of(record.event());
-        TreePSet<Long> left = Objects.requireNonNull(numbers.get(share)).minus(record.firstNumber());
+        TreePSet<Long> left =
+                Objects.requireNonNull(numbers.get(share)).minus(record.firstNumber());
         return new AuditShares(left.isEmpty() ? numbers.minus(share) : numbers.plus(share, left));
     }
 
     /** Whether there is space for it if every share keeps as many of its newest events. */
     boolean covers(AuditRecord record, int kept) {
         Share own = Share.of(record.event());
-        int rank = Objects.requireNonNull(numbers.get(own)).tailSet(record.firstNumber(), true).size();
+        int rank =
+                Objects.requireNonNull(numbers.get(own)).tailSet(record.firstNumber(), true).size();
         int needed =
                 numbers.entrySet().stream()
                         .filter(each -> each.getKey().isReserved() == own.isReserved())
