@@ -423,9 +423,7 @@ public final class ChunkStore implements AutoCloseable {
      */
     public void dropReplaced(LayerId layer, long block) {
         family.compact(
-                List.of(
-                        ChunkKeys.block(layer.value(), block),
-                        ChunkKeys.block(layer.value(), block + 1)));
+                ChunkKeys.block(layer.value(), block), ChunkKeys.block(layer.value(), block + 1));
     }
 
     /** Closes this store, not the data dir. Waits for calls under way. Idempotent. */

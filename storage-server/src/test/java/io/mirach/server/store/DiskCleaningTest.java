@@ -14,6 +14,8 @@ import io.mirach.server.store.space.FreeSpace;
 import io.mirach.server.store.space.TestDisks;
 import io.netty.buffer.ByteBufAllocator;
 import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -24,6 +26,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -149,6 +152,31 @@ class DiskCleaningTest {
         until(() -> !source.exists());
         assertThat(segments(0)).map(File::length).containsExactlyInAnyOrder(4096L, 8192L);
         assertThat(gate()).isEqualTo(WriteGate.FULL);
+    }
+
+    @Test
+    void deletedLayersWhoseBlocksLieInSegmentsCostNoCompaction() throws IOException {
+        ChunkStore group = group(0);
+        List<LayerId> layers = LongStream.range(10, 60).mapToObj(LayerId::new).toList();
+        try (SegmentWrites segment = new SegmentWrites(group);
+                ChunkBatch batch = group.begin()) {
+            layers.forEach(layer -> segment.put(batch, layer, 0, 1));
+            batch.commit(new LogPosition(1, ++index));
+        }
+        group.checkpoint();
+
+        try (ChunkBatch batch = group.begin()) {
+            layers.forEach(batch::deleteLayer);
+            batch.commit(new LogPosition(1, ++index));
+        }
+
+        until(() -> segments(0).isEmpty());
+        stores.close();
+        assertThat(Files.readAllLines(dir.resolve("LOG")))
+                .anyMatch(line -> line.contains("Manual flush"))
+                .filteredOn(line -> line.contains("Manual compaction from"))
+                .isEmpty();
+        open();
     }
 
     private ChunkStore group(int number) {

@@ -32,8 +32,9 @@ import org.rocksdb.WriteBatch;
 public final class DeletedBlocks implements AutoCloseable {
     // A flush takes what was in memory, and a little for keys and RocksDB's own records.
     private static final long FLUSH_SLACK_BYTES = 4 << 20;
-    // What RocksDB compacts at once, at most: 25 tables.
-    private static final long RANGE_COMPACTION_BYTES = 200 << 20;
+    private static final long TABLE_BYTES = 8 << 20;
+    // What RocksDB compacts at once, at most.
+    private static final long RANGE_COMPACTION_BYTES = 25 * TABLE_BYTES;
     // What merging must have deleted: compacting reads all keys of the layers.
     private static final long MUCH_MERGED_BYTES = 8 << 20;
     private static final double MUCH_MERGED_PART = 0.1;
@@ -189,7 +190,7 @@ public final class DeletedBlocks implements AutoCloseable {
     /** Returns false if there is no room for it. */
     private boolean reclaimDeleted(boolean blocksToo) {
         // Segments hold nearly all blocks, and no compaction frees any of them.
-        segments.cleanDiskWhileLow();
+        segments.cleanDiskForWriters();
         if (!mayFlush()) {
             return false;
         }
@@ -203,26 +204,38 @@ public final class DeletedBlocks implements AutoCloseable {
         // would meet extent records without their blocks.
         family.flush();
         layers.addAll(recorded());
-        if (!(blocksToo && freeSpace.isLow() && compactAll())) {
-            List<byte[]> ranges = new ArrayList<>();
-            for (LayerId layer : layers) {
-                ranges.add(ChunkKeys.block(layer.value(), 0));
-                ranges.add(ChunkKeys.block(layer.value(), -1L));
-            }
-            long bytes = ranges.isEmpty() ? 0 : Math.min(tableBytes(), RANGE_COMPACTION_BYTES);
-            if (!freeSpace.spend(bytes, () -> family.compact(ranges))) {
-                return false;
-            }
+        // A compaction only finds garbage in blob files.
+        if (family.property("rocksdb.live-blob-file-size") > 0
+                && !(blocksToo && freeSpace.isLow() && compactAll())
+                && !compact(List.copyOf(layers))) {
+            return false;
         }
         moving.addAll(layers);
         moveSome();
         return true;
     }
 
-    /** Finds discarded blocks in blob files. Returns false without such files, or without space. */
+    /** Finds discarded blocks in blob files. Returns false without space. */
     private boolean compactAll() {
-        return family.property("rocksdb.live-blob-file-size") > 0
-                && freeSpace.spend(tableBytes(), family::compactAll);
+        return freeSpace.spend(tableBytes(), family::compactAll);
+    }
+
+    /**
+     * Each compaction rewrites at least one table, so many layers in few tables share one. Returns
+     * false without space.
+     */
+    private boolean compact(List<LayerId> ascending) {
+        int together = tableBytes() <= ascending.size() * TABLE_BYTES ? ascending.size() : 1;
+        for (int first = 0; first < ascending.size(); first += together) {
+            segments.cleanDiskForWriters();
+            byte[] from = ChunkKeys.block(ascending.get(first).value(), 0);
+            byte[] to = ChunkKeys.block(ascending.get(first + together - 1).value(), -1L);
+            long bytes = Math.min(tableBytes(), RANGE_COMPACTION_BYTES);
+            if (!freeSpace.spend(bytes, () -> family.compact(from, to))) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** A compaction writes its tables before it deletes the old ones. */
@@ -235,6 +248,7 @@ public final class DeletedBlocks implements AutoCloseable {
      * what other groups of the data dir wait for.
      */
     private void moveSome() {
+        segments.cleanDiskForWriters();
         boolean cleans = segments.reclaimSome();
         boolean rewrites = garbage.rewriteSome();
         if (family.isClosing()) {

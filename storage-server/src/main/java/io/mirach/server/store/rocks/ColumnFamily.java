@@ -328,29 +328,21 @@ public final class ColumnFamily implements AutoCloseable {
     }
 
     /**
-     * Compacts ranges, which drops what was deleted in them. Blocks for as long as it takes; ends
+     * Compacts a range, which drops what was deleted in it. Blocks for as long as it takes; ends
      * early when the column family is closing. (deleteFilesInRanges would be quicker, but RocksDB
      * would not learn which blobs became garbage, and would keep their files.)
-     *
-     * @param ranges start and end keys in turn
      */
-    public void compact(List<byte[]> ranges) {
+    public void compact(byte[] from, byte[] to) {
         callToCompact(
                 (openDb, openHandle) -> {
-                    for (int i = 0; i < ranges.size() && !closing; i += 2) {
-                        compact(openDb, openHandle, ranges.get(i), ranges.get(i + 1));
-                    }
+                    compact(openDb, openHandle, from, to);
                     return null;
                 });
     }
 
     /** Compacts everything. Blocks for as long as it takes; ends early when closing. */
     public void compactAll() {
-        callToCompact(
-                (openDb, openHandle) -> {
-                    compact(openDb, openHandle, null, null);
-                    return null;
-                });
+        compact(null, null);
     }
 
     /**

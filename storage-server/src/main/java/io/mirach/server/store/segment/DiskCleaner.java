@@ -1,5 +1,6 @@
 package io.mirach.server.store.segment;
 
+import io.mirach.protocol.cluster.WriteGate;
 import io.mirach.server.store.segment.Survey.Candidate;
 import io.mirach.server.store.space.FreeSpace;
 import io.mirach.server.store.space.Garbage;
@@ -103,9 +104,9 @@ public final class DiskCleaner {
     }
 
     /** Cleans until writes can resume, or nothing is left to clean. On the reclaimer's thread. */
-    void cleanWhileLow() {
+    void cleanForWriters() {
         boolean more = true;
-        while (more && freeSpace.isLow()) {
+        while (more && freeSpace.gate() != WriteGate.OPEN) {
             more = round();
         }
     }

@@ -174,10 +174,10 @@ public final class SegmentCleaner {
         disk.checkpointed();
     }
 
-    /** See {@link DiskCleaner#cleanWhileLow}. */
-    public void cleanDiskWhileLow() {
+    /** See {@link DiskCleaner#cleanForWriters}. */
+    public void cleanDiskForWriters() {
         changed();
-        disk.cleanWhileLow();
+        disk.cleanForWriters();
     }
 
     /** See {@link KeptSegments#bytes}. */

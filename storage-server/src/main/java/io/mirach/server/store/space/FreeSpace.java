@@ -33,6 +33,8 @@ public final class FreeSpace implements AutoCloseable {
     private static final int INTERVALS_PER_REMINDER = 10;
     // Writers stop waiting for a cleaner that frees nothing for a minute.
     static final int PATIENT_INTERVALS = 600;
+    // Longer than a client's longest pause, so that every write that has waited gets its turn.
+    static final int OPEN_INTERVALS = 8;
     private static final long PROGRESS_BYTES = 1 << 20;
     // For RocksDB's manifest and the small files of Raft.
     private static final long SLACK_BYTES = 4 << 20;
@@ -54,6 +56,7 @@ public final class FreeSpace implements AutoCloseable {
     private long expiringBytes;
     private Garbage garbage = Garbage.NONE;
     private long stalledIntervals;
+    private int openIntervalsLeft;
     // Both confined to the executor.
     private Room toldRoom;
     private long intervals;
@@ -197,6 +200,7 @@ public final class FreeSpace implements AutoCloseable {
         expiringBytes = grantedBytes.addAndGet(-expiringBytes);
         boolean waits = limits.gate(usableBytes, room, garbage) == WriteGate.WAIT;
         stalledIntervals = waits ? stalledIntervals + 1 : 0;
+        openIntervalsLeft = Math.max(0, openIntervalsLeft - 1);
     }
 
     private void measure() {
@@ -216,11 +220,15 @@ public final class FreeSpace implements AutoCloseable {
         }
         usableBytes = nowUsableBytes;
         Room now = limits.judge(nowUsableBytes, room);
-        gate =
+        WriteGate due =
                 limits.gate(
                         nowUsableBytes,
                         now,
                         stalledIntervals < PATIENT_INTERVALS ? garbage : Garbage.NONE);
+        if (gate == WriteGate.WAIT && due == WriteGate.OPEN) {
+            openIntervalsLeft = OPEN_INTERVALS;
+        }
+        gate = openIntervalsLeft > 0 && now != Room.LOW ? WriteGate.OPEN : due;
         room = now;
         if (isLow() && !wasLow) {
             LOG.error(

@@ -2,6 +2,7 @@ package io.mirach.server.store.space;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mirach.client.routing.RoutingConfig;
 import io.mirach.protocol.cluster.WriteGate;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
@@ -50,11 +51,31 @@ class FreeSpaceTest {
 
     @Test
     void writersWaitForACleanerThatIsFarBehindBeforeSpaceIsScarce() {
+        measure(4000);
         space.expect(new Garbage(3000 * MIB, 0));
         measure(1300);
         assertThat(space.gate()).isEqualTo(WriteGate.OPEN);
         measure(1200);
         assertThat(space.gate()).isEqualTo(WriteGate.WAIT);
+    }
+
+    @Test
+    void aGateThatOpensStaysOpenUntilEveryWaitingWriteHasTriedAgain() {
+        assertThat(RoutingConfig.DEFAULT.maxBackoff().toMillis())
+                .isLessThan((FreeSpace.OPEN_INTERVALS - 2) * 100L);
+        space.expect(new Garbage(3000 * MIB, 0));
+        measure(1300);
+        for (int i = 0; i < FreeSpace.OPEN_INTERVALS; i++) {
+            measure(1200);
+            assertThat(space.gate()).isEqualTo(WriteGate.OPEN);
+            space.endInterval();
+        }
+        measure(1200);
+        assertThat(space.gate()).isEqualTo(WriteGate.WAIT);
+
+        measure(1300);
+        measure(200);
+        assertThat(space.gate()).as("in the reserve").isEqualTo(WriteGate.WAIT);
     }
 
     @Test
