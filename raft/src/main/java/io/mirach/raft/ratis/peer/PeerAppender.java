@@ -43,8 +43,6 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
     private static final long LATE_PROGRESS_MILLIS = 20;
     private static final long MAX_TICK_MILLIS = 250;
     private static final long MIN_TICK_MILLIS = 5;
-    private static final long ERROR_PAUSE_MILLIS = 10;
-    private static final long MAX_ERROR_PAUSE_MILLIS = 1000;
 
     /** Hears of appenders as they are made. */
     public interface Listener {
@@ -65,9 +63,7 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
 
     private final AppendWindow window;
     private final EntryReader reader;
-    private int errors;
-    private long pausedUntilNanos;
-    private boolean paused;
+    private final ErrorPauses pauses = new ErrorPauses();
     private final ToldCommits commits = new ToldCommits();
     private boolean progressDue;
     private boolean noticeInFlight;
@@ -252,7 +248,7 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
         }
         if (!past.agrees()) {
             stalled = true;
-            if (link.isUp() && !pausing()) {
+            if (link.isUp() && !pauses.isPausing()) {
                 past.compare(this::send, this::error);
             }
             return;
@@ -260,8 +256,12 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
         try {
             boolean more = true;
             while (more) {
-                stalled = !link.isWritable() || pausing() || needsBackfill || !window.hasRoom();
-                more = link.isWritable() && !pausing() && sendOne();
+                stalled =
+                        !link.isWritable()
+                                || pauses.isPausing()
+                                || needsBackfill
+                                || !window.hasRoom();
+                more = link.isWritable() && !pauses.isPausing() && sendOne();
             }
         } catch (IOException | RuntimeException e) {
             // Ratis refuses to make a request when the term has passed meanwhile.
@@ -324,18 +324,9 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
                         .newAppendEntriesRequestProto(getFollower(), entries, previous, callId + 1);
     }
 
-    private boolean pausing() {
-        paused = paused && System.nanoTime() - pausedUntilNanos < 0;
-        return paused;
-    }
-
     /** Something went wrong, perhaps again: the next try comes after a while. */
     private void error() {
-        long pause = Math.min(MAX_ERROR_PAUSE_MILLIS, ERROR_PAUSE_MILLIS << Math.min(errors, 10));
-        errors++;
-        paused = true;
-        pausedUntilNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(pause);
-        link.loop().schedule(this::send, pause + 1, TimeUnit.MILLISECONDS);
+        link.loop().schedule(this::send, pauses.beginMillis() + 1, TimeUnit.MILLISECONDS);
     }
 
     // ---- Answers ----
@@ -383,7 +374,7 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
     }
 
     private void success(AppendEntriesReplyProto reply) {
-        errors = 0;
+        pauses.succeeded();
         FollowerInfo follower = getFollower();
         // Only known, not passed on: nobody waits for what followers have committed.
         follower.updateCommitIndex(reply.getFollowerCommit());
@@ -450,10 +441,10 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
         getFollower()
                 .setNextIndex(
                         getNextIndexForInconsistency(sent.firstIndex(), reply.getNextIndex()));
-        if (errors > 0) {
+        if (pauses.hasFailed()) {
             error();
         } else {
-            errors = 1; // Where the follower stands is known now: the next try comes at once.
+            pauses.failedWithoutPause(); // Where the follower stands is known now.
         }
     }
 

@@ -6,23 +6,13 @@ import io.mirach.admin.NodeSummary;
 import io.mirach.admin.StatusView;
 import io.mirach.admin.StatusView.Health;
 import io.mirach.admin.StatusView.Reason;
-import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.DataDir;
-import io.mirach.model.PlacementGroupId;
 import io.mirach.model.StorageNode;
-import io.mirach.raft.LogPosition;
-import io.mirach.raft.Members;
 import io.mirach.raft.ReplicaStatus;
-import io.mirach.server.admin.leader.ClusterReports;
-import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.cluster.DiskReport;
 import io.mirach.server.cluster.NodeHeartbeat;
-import io.mirach.server.cluster.NodeObservations;
 import io.mirach.server.maintenance.Scrubs;
-import io.mirach.server.metadata.GroupCommand;
 import io.mirach.server.metadata.MetaFixtures;
-import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.MetaTransition;
 import io.mirach.server.metadata.NodeCommand;
 import io.mirach.server.placement.ManySnapshots;
@@ -33,114 +23,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
-import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /** What `status` says is wrong: one line per trouble and node, however many groups it meets. */
-class HealthReportTest {
-    private static final List<UUID> GROUPS =
-            List.of(MetaFixtures.META_GROUP, new UUID(3, 1), new UUID(3, 2), new UUID(3, 3));
-
-    private long silence2Ms = 10;
-    private long term = 1;
-    private boolean firstLeads = true;
-    private long nowNanos = 1;
-    private final NodeObservations seen = new NodeObservations(() -> nowNanos, () -> 3);
-    private MetaState state = activeGroups();
-
-    private static MetaState activeGroups() {
-        return MetaFixtures.after(
-                MetaFixtures.form(),
-                new GroupCommand.ActivateGroup(new PlacementGroupId(1)),
-                new GroupCommand.ActivateGroup(new PlacementGroupId(2)),
-                new GroupCommand.ActivateGroup(new PlacementGroupId(3)));
-    }
-
-    private Scrubs.Progress scrubs = Scrubs.Progress.NONE;
-
-    private ClusterImage image() {
-        return state.image().orElseThrow();
-    }
-
-    private StatusView status() {
-        return HealthReport.of(
-                image(),
-                new ClusterReports(
-                        image(),
-                        ClusterLevel.NEWEST,
-                        seen,
-                        new AttachmentTerms(AttachmentTerms.DEFAULT_TERM, () -> nowNanos),
-                        group -> scrubs,
-                        0),
-                Optional.of("node-1"));
-    }
-
-    /**
-     * A node is heard; the first leads all groups.
-     *
-     * @param behind2 how many entries node 2 lacks, as node 1 sees it
-     */
-    private void heard(int number, long behind2, boolean needsBackfill2) {
-        heard(number, behind2, needsBackfill2, List.of());
-    }
-
-    private void heard(
-            int number, long behind2, boolean needsBackfill2, List<NodeHeartbeat.DirUsage> dirs) {
-        List<NodeHeartbeat.ReplicaReport> reports = new ArrayList<>();
-        for (UUID group : GROUPS) {
-            reports.add(
-                    number == 1 && firstLeads
-                            ? report(
-                                    group,
-                                    1,
-                                    List.of(
-                                            follower(2, behind2, needsBackfill2),
-                                            follower(3, 0, false)))
-                            : report(group, number, List.of()));
-        }
-        seen.heard(new NodeHeartbeat(node(number), dirs, reports, List.of()));
-    }
-
-    /** Of a leader, if it has followers. */
-    private NodeHeartbeat.ReplicaReport report(
-            UUID group, int number, List<ReplicaStatus.Follower> followers) {
-        LogPosition position = new LogPosition(1, 100_000);
-        return NodeHeartbeat.ReplicaReport.of(
-                MetaFixtures.dir(number),
-                new ReplicaStatus(
-                        group,
-                        followers.isEmpty()
-                                ? ReplicaStatus.Role.FOLLOWER
-                                : ReplicaStatus.Role.LEADER,
-                        term,
-                        Optional.of(MetaFixtures.dir(1)),
-                        position,
-                        position,
-                        100_000,
-                        1,
-                        1,
-                        followers,
-                        Members.NONE,
-                        -1));
-    }
-
-    private StorageNode node(int number) {
-        return image().nodes().get("node-" + number);
-    }
-
-    private ReplicaStatus.Follower follower(int number, long behind, boolean needsBackfill) {
-        return new ReplicaStatus.Follower(
-                MetaFixtures.dir(number),
-                100_000 - behind,
-                number == 2 ? silence2Ms : 10,
-                needsBackfill);
-    }
-
-    private static List<String> texts(StatusView status) {
-        return status.reasons().stream().map(r -> r.code() + ": " + r.detail()).toList();
-    }
-
+class HealthReportTest extends HeardCluster {
     @Test
     void aNodeWarnsBeforeItsMemoryForSnapshotsIsSpent() {
         ManySnapshots.hearSmallNode(seen, state);
