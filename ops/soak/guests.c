@@ -1,6 +1,6 @@
 // Guests that know every block of their volumes: a thread and a connection of libnbd for each.
 //
-//   guests SOCKET COUNT SEED
+//   guests SOCKET COUNT SEED PAUSE_MS
 //
 // They fill the volumes guest-1 to guest-COUNT, print "filled", and wait for the file "go". Then they write, zero and
 // read at random until the file "stop" appears, and at last read everything. Any error or wrong byte gives exit code 1.
@@ -34,6 +34,7 @@ struct guest {
     time_t longest_s;
 };
 
+static int pause_ms; // After each batch of random requests.
 static pthread_barrier_t filled;
 static atomic_ullong done_blocks[ZERO + 1];
 
@@ -115,6 +116,7 @@ static void *work(void *argument) {
             submit(guest, kind < 60 ? WRITE : kind < 99 ? READ : ZERO, draw(guest) % (guest->blocks - blocks + 1), blocks);
         }
         complete_batch(guest);
+        usleep(pause_ms * 1000);
     }
     whole_volume(guest, READ);
     checked(guest, nbd_shutdown(guest->nbd, 0));
@@ -122,8 +124,9 @@ static void *work(void *argument) {
 }
 
 int main(int argc, char **argv) {
-    int count = argc == 4 ? atoi(argv[2]) : 0;
-    if (count < 1) errx(2, "usage: guests SOCKET COUNT SEED");
+    int count = argc == 5 ? atoi(argv[2]) : 0;
+    if (count < 1) errx(2, "usage: guests SOCKET COUNT SEED PAUSE_MS");
+    pause_ms = atoi(argv[4]);
     struct guest *guests = allocate(count, sizeof *guests);
     pthread_barrier_init(&filled, NULL, count + 1);
     for (int n = 1; n <= count; n++) {
