@@ -3,19 +3,19 @@ package io.mirach.client.routing;
 import io.mirach.client.transport.NeverSent;
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.GroupTable;
-import io.mirach.model.NodeTable;
-import io.mirach.model.Replica;
 import io.mirach.model.ReplicaSet;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.Opcode;
 import io.netty.buffer.ByteBuf;
 import io.netty.util.concurrent.EventExecutor;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -47,23 +47,13 @@ public final class LeaderRouter {
     private static final long PROBABLY_LEADS_NANOS = Duration.ofMillis(50).toNanos();
     private static final long WARN_AFTER_NANOS = Duration.ofSeconds(5).toNanos();
 
+    private static final Set<Opcode> QUEUED = EnumSet.of(Opcode.READ, Opcode.WRITE, Opcode.ZERO);
+
     /** Without a deadline a request waits as long as it takes, as for a disk. */
     public static final Duration FOREVER = Duration.ZERO;
 
     /** Where a member listens. */
     record Target(UUID dataDir, String address) {}
-
-    /** The targets, and the parts of the map that they follow from. Most changes leave those. */
-    private record Members(
-            ReplicaSet meta, GroupTable groups, NodeTable nodes, List<Target> targets) {
-        // A new part that is equal costs a lookup; comparing it would cost more.
-        @SuppressWarnings("ReferenceEquality")
-        boolean holdIn(ClusterImage image) {
-            return meta == image.metaReplicas()
-                    && groups == image.placementGroups()
-                    && nodes == image.nodes();
-        }
-    }
 
     /**
      * What the members are in a cluster map, and who is asked first.
@@ -88,6 +78,8 @@ public final class LeaderRouter {
         int quickTries;
         int rounds;
         MirachException lastFailure;
+        // Without one, it retries on its own after back pressure.
+        Optional<CongestionWindow.Ticket> ticket = Optional.empty();
 
         Call(RoutedRequest request, Duration deadline) {
             this.request = request;
@@ -101,7 +93,7 @@ public final class LeaderRouter {
     }
 
     private final Group group;
-    private final Supplier<ClusterImage> image;
+    private final GroupAddresses addresses;
     private final NodeConnections connections;
     private final EventExecutor timer;
     private final RoutingConfig config;
@@ -110,7 +102,9 @@ public final class LeaderRouter {
     // Each attempt has a time limit, so a call that hangs comes here, or is parked behind one that
     // does.
     private final Set<Call> repeated = ConcurrentHashMap.newKeySet();
-    private volatile Optional<Members> members = Optional.empty();
+    // By opcode, since reads and discards go on while writes wait for space.
+    private final Map<Opcode, CongestionWindow> windows = new ConcurrentHashMap<>();
+    private volatile boolean timerEnded;
 
     // Guarded by lock.
     private final Object lock = new Object();
@@ -130,7 +124,7 @@ public final class LeaderRouter {
             RoutingConfig config,
             DoubleSupplier jitter) {
         this.group = group;
-        this.image = image;
+        this.addresses = new GroupAddresses(group, image);
         this.connections = connections;
         this.timer = timer;
         this.config = config;
@@ -147,8 +141,25 @@ public final class LeaderRouter {
      */
     public CompletableFuture<ByteBuf> call(RoutedRequest request, Duration deadline) {
         Call call = new Call(request, deadline);
-        route(call);
+        if (call.hasDeadline || !QUEUED.contains(request.opcode())) {
+            route(call);
+        } else {
+            CongestionWindow window = windows.computeIfAbsent(request.opcode(), this::newWindow);
+            call.ticket =
+                    Optional.of(
+                            window
+                            .new Ticket(() -> route(call), () -> request.abandoned().isPresent()));
+            call.ticket.get().enter();
+        }
         return call.result;
+    }
+
+    private CongestionWindow newWindow(Opcode opcode) {
+        return new CongestionWindow(
+                rounds ->
+                        after(
+                                config.backoffNanos(rounds, jitter.getAsDouble()),
+                                windows.get(opcode)::resume));
     }
 
     /** The data dir that is believed to lead. */
@@ -176,12 +187,12 @@ public final class LeaderRouter {
         if (endIfPointless(call)) {
             return;
         }
-        List<Target> targets = targets();
+        List<Target> targets = addresses.targets();
         Optional<Target> target;
         boolean isScout;
         synchronized (lock) {
             isScout = scout == call;
-            target = isScout ? Optional.empty() : findLeader(targets, leader);
+            target = isScout ? Optional.empty() : addresses.findLeader(targets, leader);
             if (target.isEmpty()) {
                 if (!isScout && scout != null) {
                     park(call);
@@ -217,17 +228,17 @@ public final class LeaderRouter {
         if (call.lastFailure != null && call.lastFailure.leaderHint().isPresent()) {
             UUID hint = call.lastFailure.leaderHint().get();
             Optional<Target> hinted =
-                    hint.equals(lastTried) ? Optional.empty() : findLeader(targets, hint);
+                    hint.equals(lastTried) ? Optional.empty() : addresses.findLeader(targets, hint);
             if (hinted.isPresent()) {
                 return hinted;
             }
         }
         if (lastTried == null) {
             return group.firstGuess()
-                    .flatMap(guess -> find(targets, guess))
+                    .flatMap(guess -> GroupAddresses.find(targets, guess))
                     .or(() -> Optional.of(targets.get(0)));
         }
-        int last = find(targets, lastTried).map(targets::indexOf).orElse(-1);
+        int last = GroupAddresses.find(targets, lastTried).map(targets::indexOf).orElse(-1);
         return Optional.of(targets.get((last + 1) % targets.size()));
     }
 
@@ -281,6 +292,15 @@ public final class LeaderRouter {
 
     private void answered(Call call, Target target, ByteBuf reply, Throwable failure) {
         call.attemptEdges.incrementAndGet();
+        if (failure instanceof MirachException e
+                && e.code() == ErrorCode.BACK_PRESSURED
+                && call.ticket.isPresent()) {
+            found(call, target);
+            repeats(call);
+            call.ticket.get().refused();
+            return;
+        }
+        call.ticket.ifPresent(CongestionWindow.Ticket::leave);
         if (failure == null) {
             found(call, target);
             succeed(call, reply);
@@ -340,7 +360,7 @@ public final class LeaderRouter {
             LOG.warn("{}: no leader found for {} s; last: {}", group.name(), 5, e.toString());
         }
         // One round over the members (a hint may lead back to one) goes without a pause.
-        if (target.isPresent() && call.quickTries < targets().size()) {
+        if (target.isPresent() && call.quickTries < addresses.targets().size()) {
             call.quickTries++;
             route(call);
         } else {
@@ -352,20 +372,23 @@ public final class LeaderRouter {
         repeats(call);
         call.quickTries = 0;
         long nanos = config.backoffNanos(call.rounds++, jitter.getAsDouble());
+        after(Math.min(nanos, Math.max(0, call.leftNanos())), () -> route(call));
+    }
+
+    /** A loop that ends drops what was to come. Then the task runs at once, and its calls fail. */
+    private void after(long nanos, Runnable task) {
         try {
-            timer.schedule(
-                            () -> route(call),
-                            Math.min(nanos, Math.max(0, call.leftNanos())),
-                            TimeUnit.NANOSECONDS)
-                    // A loop that ends drops what was to come, and nobody else has this call.
+            timer.schedule(task, nanos, TimeUnit.NANOSECONDS)
                     .addListener(
                             pause -> {
                                 if (pause.isCancelled()) {
-                                    fail(call, closing());
+                                    timerEnded = true;
+                                    task.run();
                                 }
                             });
         } catch (RejectedExecutionException closing) {
-            fail(call, closing());
+            timerEnded = true;
+            task.run();
         }
     }
 
@@ -403,7 +426,8 @@ public final class LeaderRouter {
     }
 
     private boolean endIfPointless(Call call) {
-        Optional<MirachException> why = call.request.abandoned();
+        Optional<MirachException> why =
+                timerEnded ? Optional.of(closing()) : call.request.abandoned();
         if (why.isEmpty() && call.leftNanos() <= 0) {
             String last = call.lastFailure == null ? "none" : call.lastFailure.toString();
             why =
@@ -427,6 +451,7 @@ public final class LeaderRouter {
 
     private void fail(Call call, Throwable failure) {
         passOnTheSearch(call);
+        call.ticket.ifPresent(CongestionWindow.Ticket::leave);
         call.result.completeExceptionally(failure);
     }
 
@@ -448,52 +473,5 @@ public final class LeaderRouter {
             }
             route(next);
         }
-    }
-
-    private List<Target> targets() {
-        ClusterImage current = image.get();
-        Optional<Members> known = members;
-        if (known.isPresent() && known.get().holdIn(current)) {
-            return known.get().targets();
-        }
-        List<Target> targets = new ArrayList<>();
-        ReplicaSet replicas = group.replicas().apply(current);
-        for (Replica replica : replicas.holders()) {
-            var node = current.nodes().get(replica.node());
-            if (node != null) {
-                targets.add(new Target(replica.dataDir(), node.nativeAddress()));
-            }
-        }
-        members =
-                Optional.of(
-                        new Members(
-                                current.metaReplicas(),
-                                current.placementGroups(),
-                                current.nodes(),
-                                List.copyOf(targets)));
-        return targets;
-    }
-
-    /**
-     * A voter of the meta group may be elected after the map has dropped it. Without heartbeats it
-     * would never hand over.
-     */
-    private Optional<Target> findLeader(List<Target> targets, UUID dataDir) {
-        Optional<Target> member = find(targets, dataDir);
-        if (member.isPresent() || dataDir == null || !group.ledByAny()) {
-            return member;
-        }
-        return image.get()
-                .nodeOfDataDir(dataDir)
-                .map(node -> new Target(dataDir, node.nativeAddress()));
-    }
-
-    private static Optional<Target> find(List<Target> targets, UUID dataDir) {
-        for (Target target : targets) {
-            if (target.dataDir().equals(dataDir)) {
-                return Optional.of(target);
-            }
-        }
-        return Optional.empty();
     }
 }
