@@ -87,6 +87,10 @@ public final class LeaderRouter {
             this.deadlineNanos = begunNanos + deadline.toNanos();
         }
 
+        void leaveWindow() {
+            ticket.ifPresent(CongestionWindow.Ticket::leave);
+        }
+
         long leftNanos() {
             return hasDeadline ? deadlineNanos - System.nanoTime() : Long.MAX_VALUE;
         }
@@ -300,9 +304,9 @@ public final class LeaderRouter {
             call.ticket.get().refused();
             return;
         }
-        call.ticket.ifPresent(CongestionWindow.Ticket::leave);
         if (failure == null) {
             found(call, target);
+            call.leaveWindow();
             succeed(call, reply);
             return;
         }
@@ -330,6 +334,7 @@ public final class LeaderRouter {
                     failedAttempt(call, Optional.of(target), e);
             case BACK_PRESSURED, VOLUME_NOT_READY -> {
                 found(call, target);
+                call.leaveWindow();
                 pause(call);
             }
             default -> {
@@ -359,6 +364,8 @@ public final class LeaderRouter {
         if (warn) {
             LOG.warn("{}: no leader found for {} s; last: {}", group.name(), 5, e.toString());
         }
+        // Only now, or the next in the queue would go to the lost leader too.
+        call.leaveWindow();
         // One round over the members (a hint may lead back to one) goes without a pause.
         if (target.isPresent() && call.quickTries < addresses.targets().size()) {
             call.quickTries++;
@@ -451,7 +458,7 @@ public final class LeaderRouter {
 
     private void fail(Call call, Throwable failure) {
         passOnTheSearch(call);
-        call.ticket.ifPresent(CongestionWindow.Ticket::leave);
+        call.leaveWindow();
         call.result.completeExceptionally(failure);
     }
 
