@@ -51,7 +51,7 @@ record ThisNode(
             try {
                 handler.carryOut(admin, request);
             } catch (MirachException e) {
-                throw admin.outcomeOf(e);
+                throw withOutage(admin.outcomeOf(e), member, request);
             }
         } else if (request.header(LeaderForwarding.HOP_HEADER) != null) {
             throw MirachException.notLeader(Optional.empty());
@@ -64,16 +64,22 @@ record ThisNode(
         try {
             member.forwarding().pass(request);
         } catch (MirachException e) {
-            if (e.code() != ErrorCode.NOT_READY) {
-                throw e;
-            }
-            throw member.clusterFor(request)
-                    .outage()
-                    .map(
-                            outage ->
-                                    new MirachException(e.code(), outage.detail(), e)
-                                            .withRemedy(outage.remedy()))
-                    .orElse(e);
+            throw withOutage(e, member, request);
         }
+    }
+
+    /** Also for a leader: one that has lost its quorum takes requests until it steps down. */
+    private static MirachException withOutage(
+            MirachException failure, AdminServer.Membership member, Context request) {
+        if (failure.code() != ErrorCode.NOT_READY && failure.code() != ErrorCode.NOT_LEADER) {
+            return failure;
+        }
+        return member.clusterFor(request)
+                .outage()
+                .map(
+                        outage ->
+                                new MirachException(ErrorCode.NOT_READY, outage.detail(), failure)
+                                        .withRemedy(outage.remedy()))
+                .orElse(failure);
     }
 }
