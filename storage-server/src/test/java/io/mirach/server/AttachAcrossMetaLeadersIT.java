@@ -33,7 +33,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,7 +42,6 @@ import org.junit.jupiter.api.io.TempDir;
  * before is revoked, but a placement group without a majority has not admitted it yet.
  */
 @Timeout(240)
-@Tag("slow")
 class AttachAcrossMetaLeadersIT {
     private static final Duration SOON = Duration.ofSeconds(90);
     private static final int BLOCK = 4096;

@@ -19,12 +19,10 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node that was away for longer than the logs are kept. */
-@Tag("slow")
 class BackfillIT {
     private static final Duration SOON = Duration.ofSeconds(120);
     private static final long MIB = 1 << 20;

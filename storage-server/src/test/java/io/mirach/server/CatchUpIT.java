@@ -25,13 +25,11 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** A replica that the log no longer reaches catches up by what differs. */
-@Tag("slow")
 class CatchUpIT {
     private static final Duration SOON = Duration.ofSeconds(120);
     private static final int MIB = 1 << 20;

@@ -36,12 +36,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Whole nodes in one JVM: forming a cluster, volumes, attachments, and the loss of nodes. */
-@Tag("slow")
 class ClusterIT {
     private static final Duration SOON = Duration.ofSeconds(60);
 

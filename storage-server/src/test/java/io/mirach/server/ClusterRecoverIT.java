@@ -58,12 +58,10 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two of three nodes lose their disks, and the survivor's map is behind its placement groups. */
-@Tag("slow")
 class ClusterRecoverIT {
     private static final Duration SOON = Duration.ofSeconds(120);
     private static final int EXTENT_BYTES = 64 << 10;

@@ -16,12 +16,10 @@ import io.netty.buffer.Unpooled;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three nodes; the meta leader's first disk is emptied onto its second, under writes. */
-@Tag("slow")
 class DrainDiskIT {
     private static final Duration SOON = Duration.ofSeconds(120);
 

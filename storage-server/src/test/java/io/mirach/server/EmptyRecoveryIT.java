@@ -28,12 +28,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** All replicas of a placement group are gone for good; the rest of the cluster goes on. */
-@Tag("slow")
 class EmptyRecoveryIT {
     private static final Duration SOON = Duration.ofSeconds(120);
     private static final int EXTENT_BYTES = 1 << 20;

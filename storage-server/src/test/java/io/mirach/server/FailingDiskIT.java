@@ -16,12 +16,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** One node loses its disks in one way after the other. */
-@Tag("slow")
 class FailingDiskIT {
     private static final Duration SOON = Duration.ofSeconds(90);
     private static final int EXTENT_BYTES = 1 << 20;

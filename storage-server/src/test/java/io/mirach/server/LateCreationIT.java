@@ -26,12 +26,10 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An order to create a replica comes when its group is long there, and has moved on. */
-@Tag("slow")
 class LateCreationIT {
     @TempDir Path folder;
 

@@ -29,12 +29,10 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.core.ConditionFactory;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A group goes on from one replica, which has more damaged blocks than a node remembers. */
-@Tag("slow")
 class LostBlocksIT {
     private static final int MIB = 1 << 20;
     private static final int LOST_MIB = 4;

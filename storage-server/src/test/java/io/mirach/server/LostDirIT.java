@@ -24,12 +24,10 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node loses the first of its two disks; the other stays what it is. */
-@Tag("slow")
 class LostDirIT {
     private static final Duration SOON = Duration.ofSeconds(90);
     private static final int EXTENT_BYTES = 1 << 20;

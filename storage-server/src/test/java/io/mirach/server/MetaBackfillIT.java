@@ -18,12 +18,10 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A member of the meta group lost its disk, and the logs of the others no longer begin at 0. */
-@Tag("slow")
 class MetaBackfillIT {
     private static final Duration SOON = Duration.ofSeconds(180);
     private static final long LOG_BYTES = 16 << 20;

@@ -21,12 +21,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Another program fills the only disk of a node, again and again. Needs root. */
-@Tag("slow")
 class NoFreeByteIT {
     private static final Duration SOON = Duration.ofSeconds(90);
     private static final long BALLAST_BYTES = 64 << 20;

@@ -22,12 +22,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A rebuilt replica votes before it is proven, and its proof outlasts a restart of all nodes. */
-@Tag("slow")
 class ProofIT {
     private static final Duration SOON = Duration.ofSeconds(90);
     private static final int EXTENT_BYTES = 1 << 20;

@@ -38,12 +38,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two of a placement group's three replicas are gone for good; it goes on from the third. */
-@Tag("slow")
 class RecoverIT {
     private static final Duration SOON = Duration.ofSeconds(120);
     private static final int EXTENT_BYTES = 1 << 20;

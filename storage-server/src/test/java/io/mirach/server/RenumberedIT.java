@@ -15,12 +15,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The site has other addresses: no node finds another one where the map has it. */
-@Tag("slow")
 class RenumberedIT {
     private static final Duration SOON = Duration.ofSeconds(60);
 

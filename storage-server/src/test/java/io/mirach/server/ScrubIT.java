@@ -29,12 +29,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** One of three replicas is not what it should be; the cluster finds it and makes it anew. */
-@Tag("slow")
 class ScrubIT {
     private static final Duration SOON = Duration.ofSeconds(90);
     private static final int EXTENT_BYTES = 1 << 20;

@@ -45,14 +45,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Snapshots of a three-node cluster in this JVM, by the native client. */
 @Timeout(120)
-@Tag("slow")
 class SnapshotIT {
     private static final int EXTENT_BYTES = 64 << 10;
     private static final long SIZE_BYTES = 64L * EXTENT_BYTES;

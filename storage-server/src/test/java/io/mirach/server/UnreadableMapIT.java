@@ -12,14 +12,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * A member of the meta group cannot read its records: the node starts, and the replica is rebuilt.
  */
-@Tag("slow")
 class UnreadableMapIT {
     private static final Duration SOON = Duration.ofSeconds(120);
     private static final int BAD = 2;

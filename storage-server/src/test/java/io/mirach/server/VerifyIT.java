@@ -26,12 +26,10 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The replicas of a running cluster are compared; one was changed while its node was down. */
-@Tag("slow")
 class VerifyIT {
     private static final Duration SOON = Duration.ofSeconds(60);
     private static final int EXTENT_BYTES = 1 << 20;

@@ -23,10 +23,7 @@ public final class SkipCheck implements LauncherSessionListener, TestExecutionLi
     private static final Set<String> ALLOWED =
             Set.of(
                     // ops/csi-guest runs it.
-                    "CsiGuestIT",
-                    // They need -Dmirach.thorough=true, and an idle machine.
-                    "ClosedConsoleIT#theCommandsThatFormsShowWork",
-                    "OpenConsoleIT#aVolumeLivesByTheCurlCallsThatFormsShow");
+                    "CsiGuestIT");
 
     private final Queue<String> unlisted = new ConcurrentLinkedQueue<>();
 

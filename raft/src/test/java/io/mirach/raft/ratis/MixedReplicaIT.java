@@ -16,12 +16,10 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A replica whose state is being overwritten in place. All logs here reach back to it. */
-@Tag("slow")
 class MixedReplicaIT {
     private TestCluster cluster;
     private UUID group;

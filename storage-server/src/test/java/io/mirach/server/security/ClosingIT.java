@@ -36,12 +36,10 @@ import java.util.Optional;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An open cluster is secured and closed while a gateway writes. */
-@Tag("slow")
 class ClosingIT {
     @TempDir Path folder;
 

@@ -63,12 +63,10 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What befalls the keys and certificates of a closed cluster over the years, in one life. */
-@Tag("slow")
 class KeysIT {
     private static final Pattern AUTHORITY =
             Pattern.compile(

@@ -39,12 +39,10 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A closed cluster is recovered across a crash, and its former members return with a newer map. */
-@Tag("slow")
 class RecoveredTrustIT {
     @TempDir Path folder;
 

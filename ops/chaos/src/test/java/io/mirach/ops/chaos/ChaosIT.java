@@ -13,14 +13,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Each fault once, and no violation. That the same run finds what is wrong when a safeguard is
  * taken out is shown by {@code ops/chaos/mutants}.
  */
-@Tag("slow")
 class ChaosIT {
     private static final String FAULTS =
             "kill-leader,stop-leader,isolate-leader,cut-raft,take-over,migrate,share";

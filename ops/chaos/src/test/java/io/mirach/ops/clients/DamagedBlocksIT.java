@@ -15,11 +15,9 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Bits flip at rest in the blocks of two of three nodes. */
-@Tag("slow")
 class DamagedBlocksIT {
     private static final Duration SOON = Duration.ofMinutes(2);
     private static final int VOLUME_MIB = 4;

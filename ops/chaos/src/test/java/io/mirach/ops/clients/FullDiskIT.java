@@ -18,7 +18,6 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -27,8 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
  * the disk of one follower full, then with all of them. Nodes live on, what was acknowledged is
  * there, and once there is room again writes go on by themselves.
  */
-@Tag("slow")
-@Tag("long")
 class FullDiskIT {
     private static final int DISK_MIB = 512;
     private static final Duration SOON = Duration.ofMinutes(2);

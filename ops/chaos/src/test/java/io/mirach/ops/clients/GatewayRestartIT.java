@@ -11,14 +11,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * QEMU's block layer, told to reconnect, sees a pause when its gateway is killed and comes back.
  */
-@Tag("slow")
 class GatewayRestartIT {
     private static final Duration SOON = Duration.ofSeconds(90);
 

@@ -21,13 +21,10 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What people bring to import, and how they stop it. A volume that is there is whole. */
-@Tag("slow")
-@Tag("long")
 class ImportIT {
     private static final Duration LIMIT = Duration.ofMinutes(3);
     private static final int SIGTERM = 143;

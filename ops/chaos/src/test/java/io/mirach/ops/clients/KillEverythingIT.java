@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,7 +22,6 @@ import org.junit.jupiter.api.io.TempDir;
  * kill -9 of all nodes and the gateway at once, in the middle of writes: every acknowledged byte is
  * there afterwards.
  */
-@Tag("slow")
 class KillEverythingIT {
     private static final int ROUNDS = 2;
     private static final int WRITERS = 2;

@@ -8,7 +8,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.regex.MatchResult;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -16,8 +15,6 @@ import org.junit.jupiter.api.io.TempDir;
  * A guest that writes and checks all the time moves from one QEMU to another, whose disks are the
  * same volume behind two gateways. It holds LUKS.
  */
-@Tag("slow")
-@Tag("long")
 class LiveMigrationIT {
     private static final Duration SOON = Duration.ofMinutes(1);
     private static final String KEY = "secret,id=key,data=passphrase";

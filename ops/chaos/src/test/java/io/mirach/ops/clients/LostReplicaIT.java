@@ -15,13 +15,10 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node that finds a flipped bit in one of its logs gets the replica anew from the others. */
-@Tag("slow")
-@Tag("long")
 class LostReplicaIT {
     private static final Duration SOON = Duration.ofMinutes(2);
     private static final int VOLUME_BYTES = 16 << 20;

@@ -11,13 +11,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** LUKS in the hypervisor, of both kinds in docs/encryption.md. */
-@Tag("slow")
-@Tag("long")
 class LuksIT {
     private static final Duration LIMIT = Duration.ofMinutes(1);
     private static final String SECRET = "for the eyes of the guest alone;";

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -14,7 +13,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Two of three nodes are gone: one gateway waits, as it does by default, and another one was told
  * to give requests up. Real processes, and QEMU's own NBD client.
  */
-@Tag("slow")
 class MajorityLostIT {
     private static final Duration SOON = Duration.ofMinutes(2);
 

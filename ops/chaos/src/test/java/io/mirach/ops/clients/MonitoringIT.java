@@ -29,12 +29,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The alerts and dashboards that ship, against promtool and a real Prometheus. */
-@Tag("slow")
 class MonitoringIT {
     private static final Duration SOON = Duration.ofMinutes(2);
     private static final Path CONF = DevCluster.projectDir().resolve("ops/conf");

@@ -12,7 +12,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -20,7 +19,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Nodes restart, come, are emptied and go, and one loses its disk, while a client writes and reads
  * back what it wrote.
  */
-@Tag("slow")
 class NodeChangesIT {
     private static final Duration SOON = Duration.ofMinutes(2);
 

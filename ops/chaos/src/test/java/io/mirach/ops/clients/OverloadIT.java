@@ -16,7 +16,6 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -25,8 +24,6 @@ import org.junit.jupiter.api.Test;
  * of which what is pushed is many times as much. With {@code -Dmirach.overload=all} every write is
  * waited for, instead of the first of each.
  */
-@Tag("slow")
-@Tag("long")
 class OverloadIT {
     private static final int CONNECTIONS = 64;
     private static final boolean ALL = "all".equals(System.getProperty("mirach.overload"));

@@ -24,7 +24,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.awaitility.core.ThrowingRunnable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,7 +35,6 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
  * Backups of a closed cluster with two workers, to a real S3 server. Volume db is under its
  * project's key file. Volume files has locked backups, and a key of its own in a real Vault.
  */
-@Tag("slow")
 class ProtectedBackupsIT {
     private static final String BUCKET = "backups";
     private static final String TEXT = "the minister's password";

@@ -23,7 +23,6 @@ import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,7 +30,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 import software.amazon.awssdk.services.s3.model.ObjectLockRetention;
 
 /** A store in a real S3 server: SeaweedFS, or MinIO with {@code -Dmirach.s3=minio}. */
-@Tag("slow")
 class S3StoreIT {
     private static final long HOUR_MS = 3_600_000;
 

@@ -6,13 +6,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Snapshots as an administrator and qemu's tools see them. */
-@Tag("slow")
-@Tag("long")
 class SnapshotClientsIT {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 

@@ -16,12 +16,10 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Wrapping keys in a real Vault. */
-@Tag("slow")
 class TransitKeysIT {
     private static final byte[] PLAIN =
             "0123456789abcdef0123456789abcdef".getBytes(StandardCharsets.UTF_8);

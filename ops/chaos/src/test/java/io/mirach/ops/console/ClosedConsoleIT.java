@@ -13,13 +13,10 @@ import java.util.List;
 import java.util.Locale;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The console of a closed cluster, in a Chromium that has imported the cluster's CA. */
-@Tag("slow")
 class ClosedConsoleIT extends ConsoleCases {
     private static final String RECORD_ANSWERS =
             """
@@ -51,7 +48,6 @@ class ClosedConsoleIT extends ConsoleCases {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = THOROUGH, matches = "true")
     void theCommandsThatFormsShowWork() {
         try (Tab tab = open()) {
             new OtherForms(tab, cluster, Person.Way.COMMAND).use();

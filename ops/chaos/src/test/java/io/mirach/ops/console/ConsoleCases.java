@@ -29,8 +29,8 @@ import org.junit.jupiter.api.TestMethodOrder;
 abstract class ConsoleCases {
     static final String MARKUP = "<img src=x onerror=alert(1)>";
 
-    /** This property adds cases, and time limits that hold only on an idle machine. */
-    static final String THOROUGH = "mirach.thorough";
+    /** This property adds a time limit that holds only on an idle machine. */
+    private static final String THOROUGH = "mirach.thorough";
 
     ConsoleCluster cluster;
     @AutoClose Chromium chromium;

@@ -66,14 +66,12 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * CSI's rules, over gRPC against a closed cluster. {@link CsiGuestIT} has those that need disks.
  */
-@Tag("slow")
 class CsiIT {
     @TempDir static Path folder;
     private static CsiCluster cluster;

@@ -11,7 +11,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -19,7 +18,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The class-data archive that the build has made by {@code mirach prepare}. */
 @EnabledOnOs(OS.LINUX)
-@Tag("slow")
 class ArchiveIT {
     private static final Path HOME = Path.of(System.getProperty("mirach.home"));
 

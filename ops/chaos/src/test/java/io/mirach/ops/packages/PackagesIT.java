@@ -19,7 +19,6 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import java.util.zip.ZipFile;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -27,7 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What {@code ops/package} makes of the assembled distribution. */
 @EnabledOnOs(OS.LINUX)
-@Tag("slow")
 class PackagesIT {
     private static final Path HOME = Path.of(System.getProperty("mirach.home"));
     private static final String NATIVE_LIBRARY = ".*\\.(so|dll|jnilib)";

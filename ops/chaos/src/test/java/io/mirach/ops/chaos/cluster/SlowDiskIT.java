@@ -20,12 +20,10 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Each fsync of a leader's Raft log takes 300 ms longer, while a client writes. */
-@Tag("slow")
 class SlowDiskIT {
     private static final int LIMIT_SECONDS = 120;
 

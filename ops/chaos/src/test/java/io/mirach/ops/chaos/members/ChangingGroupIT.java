@@ -10,7 +10,6 @@ import io.mirach.ops.chaos.members.Moment.Step;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -19,7 +18,6 @@ import org.junit.jupiter.params.provider.EnumSource;
  * A leader is killed right after each step of a change of members. {@code ops/chaos/run members}
  * draws the moment, also within a step.
  */
-@Tag("slow")
 class ChangingGroupIT {
     // The new member has heard of the step by then.
     private static final int DELAY_MICROS = 50_000;

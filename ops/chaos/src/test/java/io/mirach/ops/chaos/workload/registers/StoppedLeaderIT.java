@@ -28,12 +28,10 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** SIGSTOP of a leader for longer than its lease, while another one takes writes. */
-@Tag("slow")
 class StoppedLeaderIT {
     private static final long BLOCK = 7;
     private static final int READS = 100;
