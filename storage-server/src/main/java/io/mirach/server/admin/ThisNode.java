@@ -40,10 +40,10 @@ record ThisNode(
             throws InterruptedException {
         AdminServer.Membership member = member();
         if (member.admin().leads()) {
-            requireParameters(request);
             ClusterAdmin admin =
                     member.admin().as(ApiCallers.of(request), ApiCallers.action(request));
             try {
+                requireParameters(request);
                 handler.carryOut(admin, request);
             } catch (MirachException e) {
                 throw withOutage(admin.outcomeOf(e), member, request);
