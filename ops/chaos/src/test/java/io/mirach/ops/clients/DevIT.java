@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * {@code mirach dev} as its user sees it: real processes, and a real client for the data. One test,
  * since each start takes its time. How the command treats processes that fail is in {@code
- * DevProcessesIT}, what kill -9 leaves in {@code KillEverythingIT}.
+ * DevProcessesIT}, what kill -9 leaves in {@code KillEverythingCases}.
  */
 class DevIT {
     private static final Duration SOON = Duration.ofSeconds(60);

@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Headers that QEMU writes are in {@code LuksIT}. */
+/** Headers that QEMU writes are in {@code LuksCases}. */
 class LuksHeaderTest {
     private static final String ID = "fb727ada-b0cd-43e9-82a9-1459f55127a7";
     private static final int SIZE = 1 << 20;

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Two of three nodes are gone: one gateway waits, as it does by default, and another one was told
  * to give requests up. Real processes, and QEMU's own NBD client.
  */
-class MajorityLostIT {
+abstract class MajorityLostCases {
     private static final Duration SOON = Duration.ofMinutes(2);
 
     @TempDir Path work;
@@ -21,9 +21,9 @@ class MajorityLostIT {
     @Test
     void requestsWaitForTheMajorityOrFailWithEioAfterTheirTime() throws Exception {
         RealClient.require("qemu-io");
-        try (DevCluster cluster = DevCluster.start();
-                Command.Running impatient =
-                        cluster.startGateway("impatient-gateway", work, "io-timeout: 4s")) {
+        DevCluster cluster = SharedCluster.get();
+        try (Command.Running impatient =
+                cluster.startGateway("impatient-gateway", work, "io-timeout: 4s")) {
             cluster.mirach("volume", "create", "impatient", "--size", "16MiB");
             cluster.mirach("volume", "create", "unopened", "--size", "16MiB");
             awaitByCommand()

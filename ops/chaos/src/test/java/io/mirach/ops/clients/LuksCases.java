@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** LUKS in the hypervisor, of both kinds in docs/encryption.md. */
-class LuksIT {
+abstract class LuksCases {
     private static final Duration LIMIT = Duration.ofMinutes(1);
     private static final String SECRET = "for the eyes of the guest alone;";
     private static final String PLAIN = "this lies on a volume as it is..";
@@ -51,29 +51,27 @@ class LuksIT {
         Files.writeString(folder.resolve("key"), PASSPHRASE);
         Files.writeString(folder.resolve("secret"), SECRET.repeat(TEXT_BYTES / SECRET.length()));
         Files.writeString(folder.resolve("plain"), PLAIN.repeat(TEXT_BYTES / PLAIN.length()));
-        try (DevCluster started = DevCluster.start()) {
-            cluster = started;
-            Command.of("qemu-io", "-f", "raw", "-c", write("plain", "0 1M"), cluster.uri("demo"))
-                    .run(LIMIT);
-            assertThat(cluster.mirach("volume", "show", "demo"))
-                    .contains("encryption        no LUKS header");
+        cluster = SharedCluster.get();
+        cluster.mirach("volume", "create", "plain", "--size", "16MiB");
+        Command.of("qemu-io", "-f", "raw", "-c", write("plain", "0 1M"), cluster.uri("plain"))
+                .run(LIMIT);
+        assertThat(cluster.mirach("volume", "show", "plain"))
+                .contains("encryption        no LUKS header");
 
-            fill(Kind.LUKS, "vault");
-            assertThat(cluster.mirach("volume", "show", "vault"))
-                    .contains(
-                            "encryption        LUKS1, aes-xts-plain64, UUID "
-                                    + uuid(Kind.LUKS, "vault"));
-            snapshotsClonesAndBackupsOpenWithTheSameKey();
-            fill(Kind.QCOW2, "thin");
-            JsonNode thin = json(cluster.mirach("volume", "show", "thin", "-o", "json"));
-            assertThat(thin.get("name").asText()).isEqualTo("thin");
-            assertThat(thin.at("/encryption/luks/inQcow2").asBoolean()).isTrue();
-            assertThat(thin.at("/encryption/luks/uuid").asText())
-                    .isEqualTo(uuid(Kind.QCOW2, "thin"));
-            discardsInQcow2GiveSpaceBack();
+        fill(Kind.LUKS, "vault");
+        assertThat(cluster.mirach("volume", "show", "vault"))
+                .contains(
+                        "encryption        LUKS1, aes-xts-plain64, UUID "
+                                + uuid(Kind.LUKS, "vault"));
+        snapshotsClonesAndBackupsOpenWithTheSameKey();
+        fill(Kind.QCOW2, "thin");
+        JsonNode thin = json(cluster.mirach("volume", "show", "thin", "-o", "json"));
+        assertThat(thin.get("name").asText()).isEqualTo("thin");
+        assertThat(thin.at("/encryption/luks/inQcow2").asBoolean()).isTrue();
+        assertThat(thin.at("/encryption/luks/uuid").asText()).isEqualTo(uuid(Kind.QCOW2, "thin"));
+        discardsInQcow2GiveSpaceBack();
 
-            searchEverywhere();
-        }
+        searchEverywhere();
     }
 
     private void fill(Kind kind, String volume) {
@@ -99,12 +97,12 @@ class LuksIT {
     private void snapshotsClonesAndBackupsOpenWithTheSameKey() throws IOException {
         cluster.mirach("snapshot", "create", "vault@one");
         io(Kind.LUKS, "vault", "write -P 1 0 64k");
-        cluster.mirach("volume", "clone", "vault@one", "clone");
+        cluster.mirach("volume", "clone", "vault@one", "twin");
         String backup =
                 Files.createDirectory(folder.resolve("backups")).resolve("one.mbk").toString();
         cluster.mirach("volume", "export", "vault@one", backup);
         cluster.mirach("volume", "import", backup, "restored");
-        for (String export : List.of("vault@one", "clone", "restored")) {
+        for (String export : List.of("vault@one", "twin", "restored")) {
             Path read = folder.resolve(export + ".raw");
             qemu(
                     "qemu-img",
@@ -116,7 +114,7 @@ class LuksIT {
                     "of=" + read);
             assertThat(read).hasSameBinaryContentAs(folder.resolve("secret"));
         }
-        assertThat(cluster.mirach("volume", "show", "clone")).contains(uuid(Kind.LUKS, "vault"));
+        assertThat(cluster.mirach("volume", "show", "twin")).contains(uuid(Kind.LUKS, "vault"));
 
         cluster.mirach("volume", "resize", "vault", "32MiB");
         io(Kind.LUKS, "vault", "write -P 2 29M 64k", "read -P 2 29M 64k", "read -P 1 0 64k");

@@ -19,13 +19,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What people bring to import, and how they stop it. A volume that is there is whole. */
-class ImportIT {
+abstract class ImportCases {
     private static final Duration LIMIT = Duration.ofMinutes(3);
     private static final int SIGTERM = 143;
 
@@ -40,14 +39,7 @@ class ImportIT {
         bytes = new byte[4 << 20];
         new Random(8).nextBytes(bytes);
         disk = Files.write(work.resolve("disk.raw"), bytes);
-        cluster = DevCluster.start();
-    }
-
-    @AfterAll
-    static void stop() {
-        if (cluster != null) {
-            cluster.close();
-        }
+        cluster = SharedCluster.get();
     }
 
     private static void assertHolds(String volume, byte[] expected) throws IOException {

@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -15,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
  * An ext4 image full of a Debian package's files goes into volumes and back, by the clients that
  * people use.
  */
-class FileSystemImageIT {
+abstract class FileSystemImageCases {
     private static final Duration LIMIT = Duration.ofMinutes(3);
 
     @TempDir static Path work;
@@ -36,14 +35,7 @@ class FileSystemImageIT {
                         tree.toString())
                 .run(LIMIT);
         Command.of("mkfs.ext4", "-q", "-d", tree.toString(), image.toString(), "192M").run(LIMIT);
-        cluster = DevCluster.start();
-    }
-
-    @AfterAll
-    static void stop() {
-        if (cluster != null) {
-            cluster.close();
-        }
+        cluster = SharedCluster.get();
     }
 
     @Test
@@ -122,8 +114,8 @@ class FileSystemImageIT {
         Command.of(
                         "sh",
                         "-c",
-                        "cat \"$1\" | \"$0\" volume import - piped --size 192MiB"
-                                + " && \"$0\" volume export piped - | cmp - \"$1\"",
+                        "cat \"$1\" | \"$0\" volume import - streamed --size 192MiB"
+                                + " && \"$0\" volume export streamed - | cmp - \"$1\"",
                         mirach,
                         image.toString())
                 .env("MIRACH_ENDPOINT", cluster.endpoints())
@@ -140,7 +132,7 @@ class FileSystemImageIT {
                         .start()
                         .end(LIMIT);
         assertThat(tooLarge.output()).contains("error: OUT_OF_RANGE");
-        assertThat(cluster.mirach("volume", "ls")).doesNotContain("small").contains("piped");
+        assertThat(cluster.mirach("volume", "ls")).doesNotContain("small").contains("streamed");
     }
 
     @Test

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A guest that writes and checks all the time moves from one QEMU to another, whose disks are the
  * same volume behind two gateways. It holds LUKS.
  */
-class LiveMigrationIT {
+abstract class LiveMigrationCases {
     private static final Duration SOON = Duration.ofMinutes(1);
     private static final String KEY = "secret,id=key,data=passphrase";
 
@@ -24,8 +24,8 @@ class LiveMigrationIT {
     @Test
     void aGuestMovesWithItsDiskAndItsFormerSelfIsFenced() throws Exception {
         GuestImage image = GuestImage.pack(work);
-        try (DevCluster cluster = DevCluster.start();
-                Command.Running first = cluster.startGateway("host7", work.resolve("host7"));
+        DevCluster cluster = SharedCluster.get();
+        try (Command.Running first = cluster.startGateway("host7", work.resolve("host7"));
                 Command.Running second = cluster.startGateway("host8", work.resolve("host8"))) {
             cluster.mirach("volume", "create", "guest", "--size", "64MiB");
             awaitByCommand()

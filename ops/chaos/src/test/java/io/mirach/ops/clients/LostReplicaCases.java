@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node that finds a flipped bit in one of its logs gets the replica anew from the others. */
-class LostReplicaIT {
+abstract class LostReplicaCases {
     private static final Duration SOON = Duration.ofMinutes(2);
     private static final int VOLUME_BYTES = 16 << 20;
 
@@ -30,43 +30,42 @@ class LostReplicaIT {
     @Test
     void replicaWithADamagedLogIsSetAsideAndRebuilt() throws IOException {
         RealClient.require("nbdcopy");
-        System.out.println("LostReplicaIT seed " + seed);
-        try (DevCluster cluster = DevCluster.start()) {
-            cluster.mirach("volume", "create", "v", "--size", "16MiB");
-            write(cluster, 1);
-            Path segment = awaitClosedSegmentOfPg1(cluster);
-            cluster.killNode(3);
-            flipABit(segment);
-            byte[] flipped = Files.readAllBytes(segment);
-            cluster.startNode(3);
-            await().atMost(SOON).untilAsserted(() -> assertThat(keptAside(cluster)).hasSize(1));
-            // Made anew already, it may have a segment of that name.
-            assertThat(keptAside(cluster).get(0).resolve("current").resolve(segment.getFileName()))
-                    .hasBinaryContent(flipped);
-            assertThat(segment)
-                    .satisfiesAnyOf(
-                            gone -> assertThat(gone).doesNotExist(),
-                            anew -> assertThat(Files.readAllBytes(anew)).isNotEqualTo(flipped));
+        System.out.println("LostReplicaCases seed " + seed);
+        DevCluster cluster = SharedCluster.get();
+        cluster.mirach("volume", "create", "v", "--size", "16MiB");
+        write(cluster, 1);
+        Path segment = awaitClosedSegmentOfPg1(cluster);
+        cluster.killNode(3);
+        flipABit(segment);
+        byte[] flipped = Files.readAllBytes(segment);
+        cluster.startNode(3);
+        await().atMost(SOON).untilAsserted(() -> assertThat(keptAside(cluster)).hasSize(1));
+        // Made anew already, it may have a segment of that name.
+        assertThat(keptAside(cluster).get(0).resolve("current").resolve(segment.getFileName()))
+                .hasBinaryContent(flipped);
+        assertThat(segment)
+                .satisfiesAnyOf(
+                        gone -> assertThat(gone).doesNotExist(),
+                        anew -> assertThat(Files.readAllBytes(anew)).isNotEqualTo(flipped));
 
-            // It serves all along.
-            assertHolds(cluster, 1);
-            write(cluster, 2);
-            assertHolds(cluster, 2);
-            awaitHealthy(cluster);
+        // It serves all along.
+        assertHolds(cluster, 1);
+        write(cluster, 2);
+        assertHolds(cluster, 2);
+        awaitHealthy(cluster);
 
-            // The replica that was made anew is needed for every majority now.
-            cluster.killNode(1);
-            write(cluster, 3);
-            assertHolds(cluster, 3);
-            cluster.startNode(1);
-            awaitHealthy(cluster);
-            // It votes, and comes up again, with what it has now.
-            cluster.killNode(3);
-            cluster.startNode(3);
-            awaitHealthy(cluster);
-            assertHolds(cluster, 3);
-            assertThat(keptAside(cluster)).hasSize(1);
-        }
+        // The replica that was made anew is needed for every majority now.
+        cluster.killNode(1);
+        write(cluster, 3);
+        assertHolds(cluster, 3);
+        cluster.startNode(1);
+        awaitHealthy(cluster);
+        // It votes, and comes up again, with what it has now.
+        cluster.killNode(3);
+        cluster.startNode(3);
+        awaitHealthy(cluster);
+        assertHolds(cluster, 3);
+        assertThat(keptAside(cluster)).hasSize(1);
     }
 
     private static void awaitHealthy(DevCluster cluster) {

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * QEMU's block layer, told to reconnect, sees a pause when its gateway is killed and comes back.
  */
-class GatewayRestartIT {
+abstract class GatewayRestartCases {
     private static final Duration SOON = Duration.ofSeconds(90);
 
     @TempDir Path folder;
@@ -79,40 +79,39 @@ class GatewayRestartIT {
     @Test
     void requestsWaitForTheGatewayToComeBack() throws Exception {
         RealClient.require("qemu-io");
-        try (DevCluster cluster = DevCluster.start()) {
-            String image =
-                    "driver=nbd,server.type=unix,server.path="
-                            + cluster.dir().resolve("nbd.sock")
-                            + ",export=demo,reconnect-delay=120";
-            try (QemuIo client = new QemuIo(folder, image)) {
-                client.begin("write -P 0x11 0 64k");
-                client.awaitDone(1);
-                cluster.dev("gateway", "kill").run(SOON);
-                client.begin("write -P 0x22 64k 64k");
-                cluster.dev("gateway", "start").run(SOON);
-                client.awaitDone(2);
-                client.begin("read -P 0x11 0 64k");
-                client.awaitDone(3);
-                client.begin("read -P 0x22 64k 64k");
-                client.awaitDone(4);
-                cluster.mirach("volume", "resize", "demo", "11GiB", "--reconnect");
-                Path log = cluster.dir().resolve("gateway.log");
-                Awaitility.await()
-                        .atMost(SOON)
-                        .until(() -> Files.readString(log).contains("hanging up"));
-                client.begin("read -P 0x11 0 64k");
-                client.awaitDone(5);
-                client.runSilently("truncate 11G");
-                client.begin("write -P 0x33 10G 64k");
-                client.awaitDone(6);
-                client.begin("quit");
-                assertThat(client.process.waitFor(30, TimeUnit.SECONDS)).isTrue();
-                assertThat(client.output())
-                        .doesNotContainIgnoringCase("error")
-                        .doesNotContain("failed");
-                assertThat(client.output().split("65536/65536 bytes", -1)).hasSize(7);
-                assertThat(client.process.exitValue()).isZero();
-            }
+        DevCluster cluster = SharedCluster.get();
+        String image =
+                "driver=nbd,server.type=unix,server.path="
+                        + cluster.dir().resolve("nbd.sock")
+                        + ",export=demo,reconnect-delay=120";
+        try (QemuIo client = new QemuIo(folder, image)) {
+            client.begin("write -P 0x11 0 64k");
+            client.awaitDone(1);
+            cluster.dev("gateway", "kill").run(SOON);
+            client.begin("write -P 0x22 64k 64k");
+            cluster.dev("gateway", "start").run(SOON);
+            client.awaitDone(2);
+            client.begin("read -P 0x11 0 64k");
+            client.awaitDone(3);
+            client.begin("read -P 0x22 64k 64k");
+            client.awaitDone(4);
+            cluster.mirach("volume", "resize", "demo", "11GiB", "--reconnect");
+            Path log = cluster.dir().resolve("gateway.log");
+            Awaitility.await()
+                    .atMost(SOON)
+                    .until(() -> Files.readString(log).contains("hanging up"));
+            client.begin("read -P 0x11 0 64k");
+            client.awaitDone(5);
+            client.runSilently("truncate 11G");
+            client.begin("write -P 0x33 10G 64k");
+            client.awaitDone(6);
+            client.begin("quit");
+            assertThat(client.process.waitFor(30, TimeUnit.SECONDS)).isTrue();
+            assertThat(client.output())
+                    .doesNotContainIgnoringCase("error")
+                    .doesNotContain("failed");
+            assertThat(client.output().split("65536/65536 bytes", -1)).hasSize(7);
+            assertThat(client.process.exitValue()).isZero();
         }
     }
 }

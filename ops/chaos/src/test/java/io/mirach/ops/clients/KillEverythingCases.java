@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * kill -9 of all nodes and the gateway at once, in the middle of writes: every acknowledged byte is
  * there afterwards.
  */
-class KillEverythingIT {
+abstract class KillEverythingCases {
     private static final int ROUNDS = 2;
     private static final int WRITERS = 2;
     private static final Duration LIMIT = Duration.ofMinutes(3);
@@ -37,9 +37,9 @@ class KillEverythingIT {
     @Test
     void everyAcknowledgedWriteSurvives() throws Exception {
         RealClient.require("nbdcopy");
-        System.out.println("KillEverythingIT seed " + seed);
-        try (DevCluster cluster = DevCluster.start();
-                EventLoops loops = EventLoops.start("nbd-writers", 1)) {
+        System.out.println("KillEverythingCases seed " + seed);
+        DevCluster cluster = SharedCluster.get();
+        try (EventLoops loops = EventLoops.start("nbd-writers", 1)) {
             cluster.mirach("volume", "create", "ledger", "--size", "32MiB");
             for (int round = 0; round < ROUNDS; round++) {
                 List<NbdWriter> writers = writeUntilKilled(cluster, loops, round);

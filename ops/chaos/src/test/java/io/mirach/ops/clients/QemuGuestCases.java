@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A QEMU guest makes a file system on its disk, writes, powers off, boots again and reads the same
  * checksums.
  */
-class QemuGuestIT {
+abstract class QemuGuestCases {
     private static final Duration LIMIT = Duration.ofMinutes(4);
     private static final Pattern LAST_WORD =
             Pattern.compile("MIRACH-GUEST (wrote|read|failed)( [^\\r\\n]*)");
@@ -23,13 +23,12 @@ class QemuGuestIT {
     @Test
     void aGuestReadsAfterARebootWhatItWroteBefore() {
         GuestImage image = GuestImage.pack(work);
-        try (DevCluster cluster = DevCluster.start()) {
-            cluster.mirach("volume", "create", "guest", "--size", "2GiB");
-            String written = boot(image, cluster.uri("guest"), "write");
-            String read = boot(image, cluster.uri("guest"), "read");
-            assertThat(written).startsWith("wrote ");
-            assertThat(read).isEqualTo(written.replace("wrote ", "read "));
-        }
+        DevCluster cluster = SharedCluster.get();
+        cluster.mirach("volume", "create", "rebooted", "--size", "2GiB");
+        String written = boot(image, cluster.uri("rebooted"), "write");
+        String read = boot(image, cluster.uri("rebooted"), "read");
+        assertThat(written).startsWith("wrote ");
+        assertThat(read).isEqualTo(written.replace("wrote ", "read "));
     }
 
     private static String boot(GuestImage image, String uri, String step) {
