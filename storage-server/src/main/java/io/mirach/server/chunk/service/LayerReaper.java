@@ -70,6 +70,12 @@ public final class LayerReaper implements AutoCloseable {
             }
         } catch (InterruptedException e) {
             LOG.debug("stopping; whoever leads goes on", e);
+        } catch (RuntimeException | VirtualMachineError | LinkageError | AssertionError e) {
+            // The executor would hide it.
+            LOG.error(
+                    "merging of layers has stopped; restart this node to free the space of deleted snapshots",
+                    e);
+            throw e;
         }
     }
 
