@@ -54,6 +54,27 @@ public abstract class ChangeCommand implements Callable<Integer> {
         }
     }
 
+    /** Whether the dry run is also a report for those who may only read. */
+    protected boolean dryRunIsReport() {
+        return false;
+    }
+
+    private void checkDryRun(AdminClient client) {
+        boolean report = dryRunIsReport();
+        try {
+            requireAccepted(client);
+        } catch (MirachException e) {
+            if (!report || e.code() != ErrorCode.FORBIDDEN) {
+                throw e;
+            }
+            checkForOldCluster(client);
+            PrintWriter err = spec.commandLine().getErr();
+            err.println(
+                    Printable.line("warning: the change needs another role: " + e.getMessage()));
+            err.flush();
+        }
+    }
+
     /** Makes the change and waits until it has taken effect. */
     protected abstract void change(AdminClient client, PrintWriter out) throws InterruptedException;
 
@@ -86,7 +107,7 @@ public abstract class ChangeCommand implements Callable<Integer> {
             calls.forEach(call -> out.println(ApiOptions.asCurl(choice, call)));
         } else if (dryRun) {
             AdminClient client = choice.client().forOneTask();
-            requireAccepted(client);
+            checkDryRun(client);
             String plan = "would " + check(client) + "; nothing is changed (--dry-run)";
             printable(plan).lines().forEach(out::println);
         } else {

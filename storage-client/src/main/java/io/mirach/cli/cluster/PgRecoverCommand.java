@@ -145,6 +145,11 @@ final class PgRecoverCommand extends ChangeCommand {
     }
 
     @Override
+    protected boolean dryRunIsReport() {
+        return !acceptDataLoss && !discardOld;
+    }
+
+    @Override
     protected List<AdminCall> changes(AdminClient client) {
         if (discardOld) {
             return toDiscard(client).stream()

@@ -102,6 +102,11 @@ final class SnapshotRollbackCommand extends ChangeCommand {
     }
 
     @Override
+    protected boolean dryRunIsReport() {
+        return to.isPresent();
+    }
+
+    @Override
     protected List<AdminCall> changes(AdminClient client) {
         check(client);
         return requests();

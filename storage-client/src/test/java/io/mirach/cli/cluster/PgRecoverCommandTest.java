@@ -63,6 +63,18 @@ class PgRecoverCommandTest extends CliOnFakeServer {
     }
 
     @Test
+    void aViewerSeesWhatIsLeft() {
+        server.refuse("POST /v1/dry-run", "FORBIDDEN", "not for viewers", "")
+                .on(LOOK, view(Optional.empty()));
+        CliRun run = run("pg", "recover", "pg3", "--dry-run");
+        assertThat(run.exitCode()).isZero();
+        assertThat(run.out()).contains("known to be missing: 7");
+        assertThat(run.err()).contains("not for viewers");
+        assertThat(run("pg", "recover", "pg3", "--accept-data-loss", "--dry-run").err())
+                .contains("FORBIDDEN");
+    }
+
+    @Test
     void withoutTheAcceptanceNothingIsSent() {
         CliRun run = run("pg", "recover", "pg3", "--yes");
         assertThat(run.exitCode()).isNotZero();

@@ -54,6 +54,18 @@ class SnapshotRollbackCommandTest extends CliOnFakeServer {
     }
 
     @Test
+    void aViewerSeesWhichSnapshotATimeSelects() {
+        server.refuse("POST /v1/dry-run", "FORBIDDEN", "not for viewers", "")
+                .on("GET /v1/volumes/vm1/snapshots", List.of(snapshot()))
+                .on("GET /v1/volumes/vm1/snapshots/s", snapshot())
+                .on("GET /v1/volumes/vm1", free());
+        CliRun run = run("snapshot", "rollback", "vm1", "--to", "15m", "--dry-run");
+        assertThat(run.exitCode()).as(run.err()).isZero();
+        assertThat(run.out()).contains("what it was at vm1@s");
+        assertThat(run("snapshot", "rollback", "vm1@s", "--dry-run").err()).contains("FORBIDDEN");
+    }
+
+    @Test
     void rollbackOfAVolumeInUseSaysWhatToDo() {
         server.on("GET /v1/volumes/vm1/snapshots/s", snapshot())
                 .on("GET /v1/volumes/vm1", held("gw", Attachment.State.LIVE));

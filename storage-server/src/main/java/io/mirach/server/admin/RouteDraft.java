@@ -13,7 +13,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -92,22 +92,22 @@ final class RouteDraft {
     }
 
     <B> BodyDraft<B> body(Class<B> type) {
-        return body(type, HttpMessages::body);
+        return body(type, request -> HttpMessages.body(type));
     }
 
     /** See {@link HttpMessages#optionalBody}. */
     <B> BodyDraft<B> optionalBody(Class<B> type) {
-        return body(type, HttpMessages::optionalBody);
+        return body(type, request -> HttpMessages.optionalBody(type));
     }
 
     /** See {@link HttpMessages#strangersBody}. */
     <B> BodyDraft<B> strangersBody(Class<B> type) {
-        return body(type, HttpMessages::strangersBody);
+        return body(type, request -> HttpMessages.strangersBody(request, type));
     }
 
-    private <B> BodyDraft<B> body(Class<B> type, BiFunction<Context, Class<B>, B> reader) {
+    private <B> BodyDraft<B> body(Class<B> type, Function<Context, B> reader) {
         body = Optional.of(type);
-        return new BodyDraft<>(this, request -> reader.apply(request, type));
+        return new BodyDraft<>(this, reader);
     }
 
     /** It heeds an Idempotency-Key. */

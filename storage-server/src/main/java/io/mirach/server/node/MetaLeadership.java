@@ -120,6 +120,7 @@ final class MetaLeadership implements Outlook {
         steps.addAll(agenda.plan(image, time.toSchedule(), again));
         if (again) {
             repeatedAtMs = nowMs;
+            observations.disks().forgetRemoved(image);
             steps.addAll(sealTerms.overdue(image));
         }
         return steps;

@@ -99,15 +99,15 @@ public final class HttpMessages {
         }
     }
 
-    public static <T> T body(Context request, Class<T> type) {
+    public static <T> T body(Class<T> type) {
         return RequestBody.read(Exchange.current().body(), type);
     }
 
     /** None is as good as {@code {}}. Not for a request that can destroy data. */
-    public static <T> T optionalBody(Context request, Class<T> type) {
+    public static <T> T optionalBody(Class<T> type) {
         return Exchange.current().body().length == 0
                 ? RequestBody.read(new byte[] {'{', '}'}, type)
-                : body(request, type);
+                : body(type);
     }
 
     /** Of a route that anybody may call. It is short, and so takes none of the shared memory. */
@@ -118,7 +118,7 @@ public final class HttpMessages {
                     ErrorCode.INVALID_ARGUMENT,
                     "the body needs a length, of at most " + MAX_STRANGERS_BYTES + " bytes");
         }
-        return body(request, type);
+        return body(type);
     }
 
     public static void answer(Context request, Object view) {

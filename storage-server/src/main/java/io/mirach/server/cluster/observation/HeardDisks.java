@@ -138,6 +138,12 @@ public final class HeardDisks {
         return rooms;
     }
 
+    /** Not part of {@link #sight}, which also gets the maps of dry runs. */
+    public synchronized void forgetRemoved(ClusterImage image) {
+        out.keySet().removeIf(dir -> image.nodeOfDataDir(dir).isEmpty());
+        lastRooms.keySet().removeIf(dir -> image.nodeOfDataDir(dir).isEmpty());
+    }
+
     /** See {@link NodeObservations#sight}. */
     synchronized DiskSight sight(
             ClusterImage image,
@@ -146,10 +152,10 @@ public final class HeardDisks {
             long nowMs,
             int level) {
         long now = nanoTime.getAsLong();
-        out.keySet().removeIf(dir -> image.nodeOfDataDir(dir).isEmpty());
-        lastRooms.keySet().removeIf(dir -> image.nodeOfDataDir(dir).isEmpty());
+        Map<UUID, Out> outInMap = new HashMap<>(out);
+        outInMap.keySet().removeIf(dir -> image.nodeOfDataDir(dir).isEmpty());
         Set<UUID> lost = new HashSet<>();
-        out.forEach(
+        outInMap.forEach(
                 (dir, since) -> {
                     boolean overdue =
                             replaceAfterMs > 0
@@ -173,7 +179,7 @@ public final class HeardDisks {
         Map<UUID, Long> leastBytes = new HashMap<>();
         givenUp.forEach((group, move) -> leastBytes.put(group, move.copiedBytes));
         return new DiskSight(
-                out.keySet(),
+                outInMap.keySet(),
                 lost,
                 maxReplicas,
                 leastBytes,

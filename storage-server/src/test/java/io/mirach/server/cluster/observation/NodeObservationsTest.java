@@ -17,6 +17,7 @@ import io.mirach.server.metadata.NodeCommand;
 import io.mirach.server.placement.ClusterSight;
 import io.mirach.server.placement.LeaderView;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -97,6 +98,27 @@ class NodeObservationsTest {
                         new NodeHeartbeat.Run(
                                 1, List.of(), false, List.of(), OptionalInt.empty())));
         assertThat(sight(0, 0).slow()).isEmpty();
+    }
+
+    @Test
+    void aDryRunsMapDoesNotMakeTheLeaderForgetAMissingDisk() {
+        UUID dir = MetaFixtures.dir(2);
+        var disk =
+                new DiskReport(Optional.of(dir), "/d", "", "", DiskReport.State.MISSING, "", "ssd");
+        NodeHeartbeat beat =
+                TestRecords.heartbeat(MetaFixtures.node(2), List.of(), List.of(), List.of())
+                        .withDisks(List.of(disk));
+        seen.heard(beat);
+        pass(REPLACE_AFTER_MS + 1);
+        ClusterImage without = image.withNodes(Map.of("node-1", MetaFixtures.node(1)));
+
+        assertThat(seen.sight(without, REPLACE_AFTER_MS, 0, ClusterLevel.NEWEST).disks().out())
+                .isEmpty();
+        seen.heard(beat);
+        assertThat(sight(REPLACE_AFTER_MS, 0).disks().lost()).containsExactly(dir);
+
+        seen.disks().forgetRemoved(without);
+        assertThat(seen.disks().isOut(dir)).isFalse();
     }
 
     @Test
