@@ -13,7 +13,7 @@
   <name>Mirach: chaos, tests of processes</name>
 
   <properties>
-    <mirach.home>${project.parent.basedir}/ops/target/mirach</mirach.home>
+    <mirach.home>${maven.multiModuleProjectDirectory}/ops/target/mirach</mirach.home>
     <!-- These tests start processes, and two keep two cores busy. -->
     <mirach.it.forks>2</mirach.it.forks>
   </properties>
