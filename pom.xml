@@ -67,7 +67,8 @@
     <google.java.format.version>1.28.0</google.java.format.version>
     <surefire.version>3.5.4</surefire.version>
 
-    <mirach.errorprone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:UnusedVariable:ERROR -Xep:FutureReturnValueIgnored:OFF -XepExcludedPaths:.*/target/generated-sources/.*</mirach.errorprone>
+    <mirach.errorprone.options/>
+    <mirach.errorprone>-Xplugin:ErrorProne ${mirach.errorprone.options} -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:UnusedVariable:ERROR -Xep:FutureReturnValueIgnored:OFF -XepExcludedPaths:.*/target/generated-sources/.*</mirach.errorprone>
 
     <native.os>linux</native.os>
     <native.arch>x86_64</native.arch>
