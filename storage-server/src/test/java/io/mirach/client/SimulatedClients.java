@@ -3,6 +3,7 @@ package io.mirach.client;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.trust.Caller;
 import io.mirach.server.simulation.world.Network;
 import io.mirach.server.simulation.world.SimulatedThread;
 import java.util.List;
@@ -33,7 +34,7 @@ public final class SimulatedClients {
                             MirachClientConfig config,
                             EventLoops loops,
                             Supplier<Optional<UUID>> clusterId) {
-                        return network.connect(loop, Optional.empty());
+                        return network.connect(loop, Caller.anyone(name), Optional.empty());
                     }
                 };
         MirachClientConfig config =

@@ -5,6 +5,7 @@ import io.mirach.model.trust.Trust;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.KeyPair;
@@ -265,6 +266,7 @@ public final class Keyring {
         Runnable end = onChange(look);
         reached.whenComplete((result, failure) -> end.run());
         look.run();
-        return reached.completeOnTimeout(false, patience.toMillis(), TimeUnit.MILLISECONDS);
+        return Scheduler.completeOnTimeout(
+                reached, false, patience.toMillis(), TimeUnit.MILLISECONDS);
     }
 }

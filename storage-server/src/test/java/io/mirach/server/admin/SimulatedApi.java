@@ -1,7 +1,11 @@
 package io.mirach.server.admin;
 
 import io.mirach.model.trust.Caller;
+import io.mirach.server.admin.access.GrantAdmin;
+import io.mirach.server.admin.access.ProjectAdmin;
 import io.mirach.server.admin.gateway.AccessAdmin;
+import io.mirach.server.admin.gateway.GatewayAdmin;
+import io.mirach.server.admin.gateway.HostAdmin;
 import io.mirach.server.admin.health.StatusAdmin;
 import io.mirach.server.admin.node.DiskAdmin;
 import io.mirach.server.admin.node.NodeAdmin;
@@ -17,8 +21,8 @@ import io.mirach.server.admin.volume.VolumeAdmin;
 public final class SimulatedApi {
     private final ClusterAdmin admin;
 
-    public SimulatedApi(ClusterAdmin node, String action) {
-        this.admin = node.as(Caller.anyone("operator"), action);
+    public SimulatedApi(ClusterAdmin node, Caller caller, String action) {
+        this.admin = node.as(caller, action);
     }
 
     public boolean leads() {
@@ -43,6 +47,22 @@ public final class SimulatedApi {
 
     public AccessAdmin access() {
         return admin.accessAdmin();
+    }
+
+    public HostAdmin hosts() {
+        return admin.hostAdmin();
+    }
+
+    public GatewayAdmin gateways() {
+        return admin.gatewayAdmin();
+    }
+
+    public GrantAdmin grants() {
+        return admin.grantAdmin();
+    }
+
+    public ProjectAdmin projects() {
+        return admin.projectAdmin();
     }
 
     public NodeAdmin nodes() {

@@ -7,6 +7,9 @@ import io.mirach.client.transport.LoopConfig;
 import io.mirach.client.transport.NodeAddress;
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.model.trust.Caller;
+import io.mirach.model.trust.Grant;
+import io.mirach.model.trust.Permission;
+import io.mirach.model.trust.Trust;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.Hello;
 import io.mirach.raft.RaftHost;
@@ -59,13 +62,22 @@ public final class SimulatedNode {
     private final Network network;
     private final FakeRaft raft;
     private final NodeConfig config;
+    private final Optional<Path> stateDir;
     private final Map<UUID, Path> disks = new LinkedHashMap<>();
     private final Set<Path> toWipe = new HashSet<>();
     private SimulatedProcess process;
     private NodeIdentity identity;
+    private NodeSecurity security;
     private Optional<ClusterMember> member = Optional.empty();
 
-    public SimulatedNode(World world, Network network, FakeRaft raft, int number, List<Path> dirs) {
+    public SimulatedNode(
+            World world,
+            Network network,
+            FakeRaft raft,
+            int number,
+            List<Path> dirs,
+            Optional<Path> stateDir) {
+        this.stateDir = stateDir;
         this.world = world;
         this.network = network;
         this.raft = raft;
@@ -155,14 +167,12 @@ public final class SimulatedNode {
     }
 
     private ClusterMember takePart() throws IOException {
+        NodeSecurity open = NodeSecurity.open(config, identity);
+        security = stateDir.map(dir -> SimulatedKeys.addTo(open, dir)).orElse(open);
         member =
                 Optional.of(
                         ClusterMember.start(
-                                config,
-                                identity,
-                                NodeSecurity.open(config, identity),
-                                new NodeMetrics(),
-                                new Environment()));
+                                config, identity, security, new NodeMetrics(), new Environment()));
         return member.get();
     }
 
@@ -190,8 +200,22 @@ public final class SimulatedNode {
         process.call(Executors.callable(() -> member.orElseThrow().log(command)));
     }
 
-    public SimulatedApi api(String action) {
-        return new SimulatedApi(member.orElseThrow().admin().admin(), action);
+    public Optional<Trust> trust() {
+        return security.keyring().trust();
+    }
+
+    public boolean leads() {
+        return api(Optional.empty(), "").leads();
+    }
+
+    /** For the holder of the token with that digest, or else for the administrator. */
+    public SimulatedApi api(Optional<String> token, String action) {
+        Authenticator judge = security.authenticator();
+        Caller caller =
+                token.map(digest -> judge.ofToken(digest, "tenant"))
+                        .orElse(Caller.anyone("operator"));
+        judge.require(caller, Permission.LOCATE, action);
+        return new SimulatedApi(member.orElseThrow().admin().admin(), caller, action);
     }
 
     public void recoverMetaGroup() {
@@ -250,7 +274,12 @@ public final class SimulatedNode {
                 String self,
                 UUID clusterId,
                 Optional<Long> metaGeneration) {
-            return network.connect(loop, metaGeneration);
+            return network.connect(
+                    loop,
+                    stateDir.isPresent()
+                            ? Caller.of("", Grant.ofNode(name()), name())
+                            : Caller.anyone(name()),
+                    metaGeneration);
         }
 
         @Override

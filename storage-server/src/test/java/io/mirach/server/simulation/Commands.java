@@ -33,19 +33,19 @@ final class Commands {
                     protect-snapshot clone-volume clone-head flatten-volume volume-flattened
                     attach admission-installed release revoke raising raised rename-volume
                     trash-volume-deferred delete-snapshot-deferred create-once all-of adopt-volume
-                    stock-taken recovery-checked
+                    stock-taken recovery-checked secure checked-order refused add-token renew-token
+                    revoke-access set-project-limits enrol-gateway add-gateway remove-gateway
+                    evict-gateway order-host withdraw-host
                     """);
 
     /** They need HTTP, keys, a gateway process, a backup store or an older level. */
     static final Set<String> NOT_SIMULATED =
             words(
                     """
-                    update-node relocate-node remove-node add-disk set-project set-project-limits
-                    remove-project record-digest confirm-digest end-migration set-export
-                    set-export-keeping-mode remove-export order-host withdraw-host take-over
-                    add-gateway remove-gateway evict-gateway backups secure set-closed invite
-                    redeem add-token add-client enrol-gateway renew-token revoke-access rotate-ca
-                    certified ordered checked-order noted refused audit-delivered set-strict-reads
+                    update-node relocate-node remove-node add-disk set-project remove-project
+                    record-digest confirm-digest end-migration set-export set-export-keeping-mode
+                    remove-export take-over backups set-closed invite redeem add-client rotate-ca
+                    certified ordered noted audit-delivered set-strict-reads
                     """);
 
     private static final Pattern NAME = Pattern.compile("\"command\":\"([^\"]+)\"");

@@ -19,6 +19,7 @@ import io.mirach.server.chunk.SimulatedChunks;
 import io.mirach.server.metadata.HeldVolume;
 import io.mirach.server.metadata.MetaRecovery;
 import io.mirach.server.metadata.MetadataStateMachine;
+import io.mirach.server.metadata.trust.Security;
 import io.mirach.server.node.SimulatedNode;
 import io.mirach.server.store.copy.StateExport;
 import io.mirach.server.store.copy.StatePage;
@@ -71,6 +72,10 @@ final class Rest {
                 "a recovery has not ended",
                 cluster.model.state().recovery());
         for (SimulatedNode node : cluster.serving()) {
+            require(
+                    node.trust().equals(cluster.model.state().security().map(Security::trust)),
+                    "a node lacks the newest trust",
+                    node.name());
             NodeDuty duty = map.nodes().get(node.name()).duty();
             require(
                     duty.state() == NodeDuty.State.IN_SERVICE

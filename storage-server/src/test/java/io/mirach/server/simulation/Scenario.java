@@ -6,6 +6,7 @@ import io.mirach.server.simulation.world.World;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
@@ -23,13 +24,14 @@ final class Scenario {
     private final Operator operator;
     private final VolumeOwner owner;
     private final Map<String, CompletableFuture<Void>> workers = new TreeMap<>();
+    private Optional<Driver> driver = Optional.empty();
     private boolean storming;
 
     Scenario(SimulatedCluster cluster) {
         this.cluster = cluster;
         this.world = cluster.world;
         this.operator = new Operator(cluster);
-        this.owner = new VolumeOwner(cluster);
+        this.owner = new VolumeOwner(cluster, cluster::order, any -> true);
     }
 
     void run(Path folder) {
@@ -40,16 +42,25 @@ final class Scenario {
         awaitRest(() -> true);
         List<Guest> guests = List.of(new Guest(cluster, "g1"), new Guest(cluster, "g2"));
         SimulatedProcess owners = new SimulatedProcess(world, "owner");
+        Map<String, Runnable> users =
+                new TreeMap<>(
+                        cluster.hasTenants
+                                ? admitTenants(owners)
+                                : Map.of(
+                                        "the first owner",
+                                        owner::act,
+                                        "the second owner",
+                                        owner::act));
         for (int i = 0; i < STORMS; i++) {
             storming = true;
             guests.forEach(guest -> work(guest.process.name(), guest.process, guest::act));
-            work("the first owner", owners, owner::act);
-            work("the second owner", owners, owner::act);
+            users.forEach((name, step) -> work(name, owners, step));
             storm(guests.stream().map(guest -> guest.process).toList());
             storming = false;
             awaitRest(() -> true);
         }
         awaitRest(cluster.network::isCalm);
+        driver.ifPresent(Driver::removeGateway);
         owner.cloneKeptSnapshots();
         workers.put("the last reader", guests.get(0).process.start(guests.get(0)::readAll));
         awaitRest(() -> true);
@@ -59,6 +70,29 @@ final class Scenario {
                     return cluster.map().volumes().isEmpty();
                 });
         cluster.nodes.forEach(SimulatedNode::crash);
+    }
+
+    private Map<String, Runnable> admitTenants(SimulatedProcess process) {
+        cluster.secure();
+        awaitRest(() -> true);
+        List<Tenant> tenants = List.of(new Tenant(cluster, "red"), new Tenant(cluster, "blue"));
+        driver = Optional.of(new Driver(cluster));
+        awaitRest(() -> true);
+        Runnable administrator =
+                () -> {
+                    int one = world.random().nextInt(2);
+                    tenants.get(one).disturb(process, tenants.get(1 - one));
+                    world.pause(World.SECOND);
+                };
+        return Map.of(
+                "the first tenant",
+                tenants.get(0)::act,
+                "the second tenant",
+                tenants.get(1)::act,
+                "the driver",
+                driver.get()::act,
+                "the administrator",
+                administrator);
     }
 
     private void work(String name, SimulatedProcess process, Runnable step) {
@@ -98,6 +132,9 @@ final class Scenario {
             operator.mend();
             boolean done = also.getAsBoolean();
             List<String> unfinished = Rest.unfinished(cluster);
+            driver.map(Driver::leftovers)
+                    .orElse(List.of())
+                    .forEach(name -> unfinished.add("the driver has left " + name));
             workers.forEach(
                     (name, ended) -> {
                         if (!ended.isDone()) {

@@ -1,15 +1,26 @@
 package io.mirach.server.simulation;
 
+import io.mirach.admin.access.GrantRequest;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.Project;
+import io.mirach.model.trust.Role;
+import io.mirach.model.trust.Sha256;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.raft.ReplicatedStateMachine;
 import io.mirach.server.admin.SimulatedApi;
 import io.mirach.server.chunk.ChunkStateMachine;
 import io.mirach.server.chunk.SimulatedChunks;
+import io.mirach.server.metadata.MetaCommand;
+import io.mirach.server.metadata.MetaCommandCodec;
 import io.mirach.server.metadata.MetaReply;
+import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.MetadataStateMachine;
+import io.mirach.server.metadata.TrustCommand;
+import io.mirach.server.metadata.trust.Security;
+import io.mirach.server.node.SimulatedKeys;
 import io.mirach.server.node.SimulatedNode;
 import io.mirach.server.node.forming.SimulatedInit;
 import io.mirach.server.simulation.world.FakeRaft;
@@ -21,6 +32,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
@@ -35,10 +48,15 @@ final class SimulatedCluster {
     final Network network;
     final FakeRaft raft;
     final Model model;
+    final Isolation isolation;
+    final boolean hasTenants;
     final List<SimulatedNode> nodes = new ArrayList<>();
     private final Set<String> commandsSeen;
+    private int names;
 
-    SimulatedCluster(World world, Set<String> commandsSeen) {
+    SimulatedCluster(World world, boolean hasTenants, Set<String> commandsSeen) {
+        this.hasTenants = hasTenants;
+        this.isolation = new Isolation(world);
         this.world = world;
         this.commandsSeen = commandsSeen;
         this.network = new Network(world);
@@ -52,7 +70,10 @@ final class SimulatedCluster {
             ByteBuf command = commands.get(i);
             if (replies.get(i) instanceof MetaReply reply) {
                 String json = command.toString(StandardCharsets.UTF_8);
-                world.trace("applies " + json.substring(json.indexOf('{')) + ": " + reply.code());
+                // The CA differs between runs.
+                String shown =
+                        json.contains("privateKey") ? "secure" : json.substring(json.indexOf('{'));
+                world.trace("applies " + shown + ": " + reply.code());
                 if (reply.code() == ErrorCode.OK) {
                     Commands.namesIn(json).forEach(commandsSeen::add);
                 }
@@ -71,7 +92,16 @@ final class SimulatedCluster {
             }
         }
         if (machine instanceof MetadataStateMachine meta) {
+            MetaState before = model.state();
             model.follow(meta.export().state(), meta.appliedPosition().index());
+            if (before.security().isPresent()) {
+                isolation.follow(
+                        before,
+                        commands.stream()
+                                .map(command -> MetaCommandCodec.decode(command.slice()))
+                                .toList(),
+                        model.state());
+            }
         }
     }
 
@@ -82,10 +112,52 @@ final class SimulatedCluster {
                     List.of(folder.resolve("n" + number + "a"), folder.resolve("n" + number + "b"));
             nodes.add(
                     new SimulatedNode(
-                            world, network, raft, number, dirs.subList(0, number <= 2 ? 2 : 1)));
+                            world,
+                            network,
+                            raft,
+                            number,
+                            dirs.subList(0, number <= 2 ? 2 : 1),
+                            Optional.of(folder.resolve("n" + number)).filter(any -> hasTenants)));
         }
         nodes.forEach(SimulatedNode::start);
         SimulatedInit.form(nodes, world.random().nextInt(2, 4));
+    }
+
+    String newName(String prefix) {
+        return prefix + ++names;
+    }
+
+    void log(MetaCommand command) {
+        if (serving().isEmpty()) {
+            throw new MirachException(ErrorCode.UNREACHABLE, "all nodes are down");
+        }
+        world.oneOf(serving()).log(command);
+    }
+
+    /** The cluster is not closed, since guests have no keys. */
+    void secure() {
+        log(
+                new TrustCommand.Secure(
+                        Security.of(map().clusterId(), false, SimulatedKeys.AUTHORITY, Map.of())));
+    }
+
+    void createProject(String name, Project.QuotaChange quota) {
+        while (order("create project " + name, api -> api.projects().set(name, quota))
+                != ErrorCode.OK) {
+            world.pause(World.SECOND);
+        }
+    }
+
+    /** Returns its digest. The API would draw a secret that no seed decides. */
+    String newToken(String project) {
+        String digest = Sha256.ofText(newName("token"));
+        long nowMs = Scheduler.wallTimeMs();
+        log(
+                new TrustCommand.AddToken(
+                        digest,
+                        GrantRequest.of(Role.PLATFORM, project, project).grantAt(nowMs),
+                        nowMs));
+        return digest;
     }
 
     /** The newest committed map. */
@@ -103,22 +175,26 @@ final class SimulatedCluster {
 
     /** Gives an order to a node that believes it leads, and waits for the outcome. */
     ErrorCode order(String what, Order order) {
-        List<SimulatedNode> leaders =
-                serving().stream().filter(node -> node.api(what).leads()).toList();
+        return order(Optional.empty(), what, order);
+    }
+
+    ErrorCode order(Optional<String> token, String what, Order order) {
+        List<SimulatedNode> leaders = serving().stream().filter(SimulatedNode::leads).toList();
         if (leaders.isEmpty()) {
             return ErrorCode.NOT_LEADER;
         }
         SimulatedNode node = world.oneOf(leaders);
-        SimulatedApi api = node.api(what);
         return attempt(
                 what,
-                () ->
-                        node.process()
-                                .call(
-                                        () -> {
-                                            order.give(api);
-                                            return null;
-                                        }));
+                () -> {
+                    SimulatedApi api = node.api(token, what);
+                    node.process()
+                            .call(
+                                    () -> {
+                                        order.give(api);
+                                        return null;
+                                    });
+                });
     }
 
     /** Any refusal is fine, but an internal error is a violation. */

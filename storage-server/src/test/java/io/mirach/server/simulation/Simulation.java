@@ -30,6 +30,9 @@ public final class Simulation {
     // A failed seed leaves its stores open.
     private static final int MOST_FAILURES = Integer.getInteger("mirach.failures", 1);
 
+    private static final int TENANTS_EVERY = 4;
+    private static final int COLLECT_EVERY = 10;
+
     private Simulation() {}
 
     public static void main(String[] arguments) throws Exception {
@@ -77,7 +80,12 @@ public final class Simulation {
         ProductLog.showIn(world, scheduler);
         Path folder = Files.createTempDirectory(scratch(), "mirach-simulation");
         try {
-            world.run(() -> new Scenario(new SimulatedCluster(world, commands)).run(folder));
+            world.run(
+                    () ->
+                            new Scenario(
+                                            new SimulatedCluster(
+                                                    world, seed % TENANTS_EVERY == 1, commands))
+                                    .run(folder));
             System.out.printf(
                     Locale.ROOT,
                     "seed %d passed: %d virtual seconds, trace %016x (%d ms of CPU)%n",
@@ -94,6 +102,10 @@ public final class Simulation {
             return false;
         } finally {
             delete(folder);
+            if (seed % COLLECT_EVERY == 0) {
+                // Only this closes the HTTP clients of past nodes.
+                System.gc();
+            }
         }
     }
 

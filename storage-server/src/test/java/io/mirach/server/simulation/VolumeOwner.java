@@ -40,10 +40,17 @@ import java.util.stream.Stream;
  * used twice.
  */
 final class VolumeOwner {
+    interface Sender {
+        ErrorCode order(String what, SimulatedCluster.Order order);
+    }
+
     private static final int MOST_VOLUMES = 6;
 
     private final SimulatedCluster cluster;
     private final World world;
+    private final Sender sender;
+    private final Predicate<Volume> owned;
+
     private final List<Consumer<Volume>> orders =
             List.of(
                     this::snapshot,
@@ -65,9 +72,13 @@ final class VolumeOwner {
                     this::set,
                     this::protect,
                     this::detach);
-    private int names;
 
-    VolumeOwner(SimulatedCluster cluster) {
+    /**
+     * @param owned the volumes that most of its orders name
+     */
+    VolumeOwner(SimulatedCluster cluster, Sender sender, Predicate<Volume> owned) {
+        this.sender = sender;
+        this.owned = owned;
         this.cluster = cluster;
         this.world = cluster.world;
     }
@@ -85,8 +96,15 @@ final class VolumeOwner {
         }
     }
 
-    private List<Volume> existing() {
-        return cluster.map().volumes().values().stream().filter(Volume::exists).toList();
+    void actOn(Volume volume) {
+        world.oneOf(orders).accept(volume);
+    }
+
+    List<Volume> existing() {
+        return cluster.map().volumes().values().stream()
+                .filter(Volume::exists)
+                .filter(owned)
+                .toList();
     }
 
     private static NamedVolume named(Volume volume) {
@@ -96,10 +114,6 @@ final class VolumeOwner {
     private Volume preferring(Predicate<Volume> fits, Volume otherwise) {
         List<Volume> fitting = cluster.map().volumes().values().stream().filter(fits).toList();
         return fitting.isEmpty() ? otherwise : world.oneOf(fitting);
-    }
-
-    private String newName(String prefix) {
-        return prefix + ++names;
     }
 
     private long anySize() {
@@ -119,12 +133,12 @@ final class VolumeOwner {
     /** Half of these orders carry an idempotency key, and are repeated after an unknown outcome. */
     private ErrorCode keyed(String what, BiConsumer<SimulatedApi, Optional<IdempotencyKey>> order) {
         Optional<IdempotencyKey> key =
-                Optional.of(new IdempotencyKey(newName("key"), what))
+                Optional.of(new IdempotencyKey(cluster.newName("key"), what))
                         .filter(any -> world.chance(0.5));
-        ErrorCode first = cluster.order(what, api -> order.accept(api, key));
+        ErrorCode first = sender.order(what, api -> order.accept(api, key));
         if (key.isPresent() && first.handling() == ErrorCode.Handling.UNKNOWN) {
             world.pause(2 * World.SECOND);
-            cluster.order(what + " again", api -> order.accept(api, key));
+            sender.order(what + " again", api -> order.accept(api, key));
         }
         return first;
     }
@@ -134,7 +148,7 @@ final class VolumeOwner {
                 world.oneOf(Layout.of(cluster.map()).pools().keySet().stream().sorted().toList());
         CreateVolumeRequest request =
                 new CreateVolumeRequest(
-                        newName("v"),
+                        cluster.newName("v"),
                         anySize(),
                         Volume.MIN_EXTENT_BYTES,
                         false,
@@ -145,7 +159,7 @@ final class VolumeOwner {
     }
 
     private void snapshot(Volume volume) {
-        CreateSnapshotRequest request = new CreateSnapshotRequest(newName("s"));
+        CreateSnapshotRequest request = new CreateSnapshotRequest(cluster.newName("s"));
         keyed(
                 "snapshot " + volume.name() + "@" + request.name(),
                 (api, key) -> api.snapshots().create(named(volume), request, key));
@@ -155,7 +169,7 @@ final class VolumeOwner {
         List<String> set =
                 Stream.of(volume, world.oneOf(existing()))
                         .distinct()
-                        .map(each -> each.name() + "@" + newName("s"))
+                        .map(each -> each.name() + "@" + cluster.newName("s"))
                         .toList();
         keyed(
                 "snapshot " + set,
@@ -164,7 +178,7 @@ final class VolumeOwner {
 
     private void cloneVolume(Volume volume) {
         if (existing().size() < MOST_VOLUMES) {
-            cloneAs(volume, newName("v"));
+            cloneAs(volume, cluster.newName("v"));
         }
     }
 
@@ -180,7 +194,7 @@ final class VolumeOwner {
     }
 
     private void cloneBriefly(Volume volume) {
-        String name = newName("v");
+        String name = cluster.newName("v");
         cloneAs(volume, name);
         cluster.map().volumeNamed(name).ifPresent(this::delete);
     }
@@ -233,7 +247,8 @@ final class VolumeOwner {
     private void rollBack(Volume other) {
         Volume volume = preferring(each -> !each.snapshots().isEmpty(), other);
         RollbackRequest request =
-                new RollbackRequest(Optional.of(newName("s")).filter(any -> world.chance(0.5)));
+                new RollbackRequest(
+                        Optional.of(cluster.newName("s")).filter(any -> world.chance(0.5)));
         anySnapshot(volume)
                 .map(snapshot -> nameOf(volume, snapshot))
                 .ifPresent(
@@ -252,18 +267,18 @@ final class VolumeOwner {
 
     private void flatten(Volume any) {
         Volume volume = preferring(each -> each.origin().isPresent(), any);
-        cluster.order("flatten " + volume.name(), api -> api.clones().flatten(named(volume)));
+        sender.order("flatten " + volume.name(), api -> api.clones().flatten(named(volume)));
     }
 
     private void resize(Volume volume) {
         ResizeRequest request = new ResizeRequest(anySize(), true, false);
-        cluster.order(
+        sender.order(
                 "resize " + volume.name(), api -> api.volumes().resize(named(volume), request));
     }
 
     private void restore(Volume any) {
         Volume volume = preferring(each -> !each.exists(), any);
-        cluster.order(
+        sender.order(
                 "restore " + volume.name(),
                 api ->
                         api.trash()
@@ -273,7 +288,7 @@ final class VolumeOwner {
     }
 
     private void rename(Volume volume) {
-        RenameRequest request = new RenameRequest(newName("v"));
+        RenameRequest request = new RenameRequest(cluster.newName("v"));
         keyed(
                 "rename " + volume.name(),
                 (api, key) -> api.volumes().rename(named(volume), request, key));
@@ -286,7 +301,7 @@ final class VolumeOwner {
                                         new SnapshotSchedule(
                                                 List.of(new SnapshotSchedule.Rule(15_000, 30_000))))
                                 .filter(any -> world.chance(0.3)));
-        cluster.order(
+        sender.order(
                 "schedule " + volume.name(), api -> api.volumes().schedule(named(volume), request));
     }
 
@@ -303,8 +318,10 @@ final class VolumeOwner {
                                         Optional.empty())),
                         Optional.of(
                                 new VolumeLabels.Change(
-                                        Optional.empty(), Map.of("tag", newName("t")), List.of())));
-        cluster.order("set " + volume.name(), api -> api.volumes().change(named(volume), settings));
+                                        Optional.empty(),
+                                        Map.of("tag", cluster.newName("t")),
+                                        List.of())));
+        sender.order("set " + volume.name(), api -> api.volumes().change(named(volume), settings));
     }
 
     private void protect(Volume volume) {
@@ -313,7 +330,7 @@ final class VolumeOwner {
 
     private void protect(Volume volume, Snapshot snapshot, boolean on) {
         SnapshotName name = nameOf(volume, snapshot);
-        cluster.order(
+        sender.order(
                 "protect " + name,
                 api ->
                         api.snapshots()
@@ -325,7 +342,7 @@ final class VolumeOwner {
     }
 
     private void detach(Volume volume) {
-        cluster.order(
+        sender.order(
                 "detach " + volume.name(),
                 api -> api.access().detach(named(volume), new io.mirach.admin.DetachRequest(true)));
     }
@@ -334,7 +351,7 @@ final class VolumeOwner {
     void cloneKeptSnapshots() {
         for (Volume volume : cluster.map().volumes().values()) {
             if (volume.keepsSnapshots()) {
-                cloneAs(volume, newName("v"));
+                cloneAs(volume, cluster.newName("v"));
             }
         }
     }

@@ -94,7 +94,7 @@ public final class Network {
         return () -> listeners.remove(address);
     }
 
-    public NodeConnections connect(SimulatedThread loop, Optional<Long> generation) {
+    public NodeConnections connect(SimulatedThread loop, Caller caller, Optional<Long> generation) {
         return new NodeConnections(
                 EventLoops.of(loop),
                 TransportConfig.DEFAULT,
@@ -107,7 +107,14 @@ public final class Network {
                     ByteBuf body,
                     Duration timeout,
                     Supplier<Optional<MirachException>> abandoned) {
-                Call call = new Call(loop, listeners.get(address), opcode, take(body), generation);
+                Call call =
+                        new Call(
+                                loop,
+                                caller,
+                                listeners.get(address),
+                                opcode,
+                                take(body),
+                                generation);
                 call.send(timeout.toNanos());
                 return call.reply;
             }
@@ -123,6 +130,7 @@ public final class Network {
     private final class Call {
         private final CompletableFuture<ByteBuf> reply = new CompletableFuture<>();
         private final SimulatedThread from;
+        private final Caller caller;
         private final Listener to;
         private final Opcode opcode;
         private final byte[] body;
@@ -130,11 +138,13 @@ public final class Network {
 
         Call(
                 SimulatedThread from,
+                Caller caller,
                 Listener to,
                 Opcode opcode,
                 byte[] body,
                 Optional<Long> generation) {
             this.from = from;
+            this.caller = caller;
             this.to = to;
             this.opcode = opcode;
             this.body = body;
@@ -153,7 +163,8 @@ public final class Network {
             }
             world.after(latencyNanos(), () -> deliver(true));
             world.after(SILENCE_NANOS, this::watch);
-            if (strikes()) {
+            // Orders to groups are few, and their late copies do the most harm.
+            if (world.chance(opcode == Opcode.GROUP_ORDER ? 5 * faultRate : faultRate)) {
                 // As the first try of a request that its sender has repeated since.
                 long nanos = world.random().nextLong(LATEST_NANOS);
                 lastLateNanos = Math.max(lastLateNanos, world.now() + nanos);
@@ -198,10 +209,7 @@ public final class Network {
                                             request ->
                                                     to.server
                                                             .handler(opcode, generation)
-                                                            .handle(
-                                                                    Caller.anyone(
-                                                                            from.process().name()),
-                                                                    request))
+                                                            .handle(caller, request))
                                     .thenApply(Network::take)
                                     .whenComplete(
                                             (answer, failure) ->

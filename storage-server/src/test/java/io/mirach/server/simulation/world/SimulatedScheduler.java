@@ -20,7 +20,7 @@ import java.util.random.RandomGenerator;
  * process.
  */
 public final class SimulatedScheduler extends SystemScheduler {
-    private static final long START_MS = Instant.parse("2030-01-01T00:00:00Z").toEpochMilli();
+    public static final Instant START = Instant.parse("2030-01-01T00:00:00Z");
     // The world does not see notifyAll, so a wait on a monitor ends early, as it may.
     private static final long MONITOR_NANOS = 100 * World.MS;
 
@@ -46,7 +46,7 @@ public final class SimulatedScheduler extends SystemScheduler {
 
     @Override
     protected long wallTimeMs() {
-        return START_MS + world.now() / World.MS;
+        return START.toEpochMilli() + world.now() / World.MS;
     }
 
     @Override

@@ -154,6 +154,11 @@ public final class World {
         } catch (RuntimeException | Error e) {
             fail(e);
         }
+        if (outcome.isDone()) {
+            // The threads of the nodes' HTTP clients refer to this world, and end only once the
+            // nodes are garbage.
+            events.clear();
+        }
         if (resumed != null) {
             Wait wait = resumed;
             resumed = null;
