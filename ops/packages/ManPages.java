@@ -37,7 +37,7 @@ final class ManPages {
      */
     public static void main(String[] args) throws IOException {
         Path folder = Path.of(args[0]);
-        CliContext context = new CliContext(Map.of(), folder, false, CliClock.system());
+        CliContext context = new CliContext(Map.of(), folder, false, CliClock.system(), System.in);
         CommandLine mirach = MirachCli.commandLine(context, MirachCli.installed());
         mirach.setUsageHelpAutoWidth(false).setUsageHelpWidth(ONE_LINE);
         write(folder, mirach, args[1], args[2]);
