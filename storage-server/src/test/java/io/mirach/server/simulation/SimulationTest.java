@@ -21,7 +21,8 @@ class SimulationTest {
     @Timeout(value = 15, unit = TimeUnit.MINUTES)
     void aFewSeedsPassAndGiveTheSameTraceInAnotherJvm() throws Exception {
         boolean quick = System.getProperty("mirach.seed") != null;
-        List<String> traces = tracesOf(quick ? "1" : "1-3");
+        // Seed 1 has tenants, whose keys take time.
+        List<String> traces = tracesOf(quick ? "3" : "1-3");
         assertThat(traces).hasSize(quick ? 1 : 3).doesNotHaveDuplicates();
         if (!quick) {
             // Without the seeds before it, as a replay runs it.
