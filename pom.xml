@@ -68,7 +68,7 @@
     <surefire.version>3.5.4</surefire.version>
 
     <mirach.errorprone.options/>
-    <mirach.errorprone>-Xplugin:ErrorProne ${mirach.errorprone.options} -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:UnusedVariable:ERROR -Xep:FutureReturnValueIgnored:OFF -XepExcludedPaths:.*/target/generated-sources/.*</mirach.errorprone>
+    <mirach.errorprone>-Xplugin:ErrorProne ${mirach.errorprone.options} -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:UnusedVariable:ERROR -Xep:FutureReturnValueIgnored:OFF -XepExcludedPaths:.*/generated-sources/.*</mirach.errorprone>
 
     <native.os>linux</native.os>
     <native.arch>x86_64</native.arch>
