@@ -101,15 +101,26 @@ final class FakeHost implements RaftHost {
 
     /** Applies an entry, and checks that all replicas and replays answer alike. */
     <R> List<R> apply(ReplicatedStateMachine<R> machine, FakeGroup.Entry entry) {
-        if (entry.commands.isEmpty()) {
-            machine.skip(entry.position);
-            return List.of();
-        }
         List<ByteBuf> commands =
                 entry.commands.stream()
                         .map(bytes -> Unpooled.wrappedBuffer(bytes).asReadOnly())
                         .toList();
-        List<R> replies = machine.apply(entry.position, commands);
+        List<R> replies = List.of();
+        if (commands.isEmpty()) {
+            machine.skip(entry.position);
+        } else {
+            replies = machine.apply(entry.position, commands);
+        }
+        compare(machine, entry, commands, replies);
+        return replies;
+    }
+
+    /** The observer hears of empty entries too: a recovered group may log nothing else. */
+    private void compare(
+            ReplicatedStateMachine<?> machine,
+            FakeGroup.Entry entry,
+            List<ByteBuf> commands,
+            List<?> replies) {
         if (entry.replies == null) {
             entry.replies = replies;
             raft.observer.applied(machine, commands, replies);
@@ -124,7 +135,6 @@ final class FakeHost implements RaftHost {
                                 + replies
                                 + ", and another replica with "
                                 + entry.replies);
-        return replies;
     }
 
     static Set<UUID> ids(List<Peer> peers) {
