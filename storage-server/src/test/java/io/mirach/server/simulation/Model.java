@@ -9,6 +9,7 @@ import io.mirach.model.Sealing;
 import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
+import io.mirach.server.metadata.MetaRecovery;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.simulation.world.FakeRaft;
 import io.mirach.server.simulation.world.World;
@@ -321,7 +322,9 @@ final class Model {
                                                     found.state() == Snapshot.State.READY
                                                             && !found.scheduled())
                                     .isPresent();
-                    snapshot.promised |= usable;
+                    // A recovery takes deletions back, until the groups say which have happened.
+                    snapshot.promised |=
+                            usable && state.recovery().map(MetaRecovery::stockTaken).orElse(true);
                     world.check(
                             usable
                                     || !snapshot.promised
