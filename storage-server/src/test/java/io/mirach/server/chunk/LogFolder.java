@@ -34,8 +34,9 @@ final class LogFolder {
     private final Map<Long, Place> places = new TreeMap<>();
     private long segment = -1;
 
-    LogFolder(Path folder) {
-        this.folder = folder;
+    LogFolder(Path storageDir) {
+        // As deep as a real log: recycled segments go two folders up.
+        this.folder = storageDir.resolve("group/current");
         try {
             Files.createDirectories(folder);
         } catch (IOException e) {
