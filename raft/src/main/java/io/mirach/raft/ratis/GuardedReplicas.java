@@ -1,18 +1,19 @@
 package io.mirach.raft.ratis;
 
+import io.mirach.raft.RaftHostConfig;
+import io.mirach.raft.ratis.lease.LeaseTimer;
 import io.mirach.raft.ratis.peer.VoteGuard;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** What the guard of votes sees of a host's groups. Thread-safe. */
-record GuardedReplicas(RatisGroups groups, LongSupplier nanoTime, Duration headStart)
+record GuardedReplicas(RatisGroups groups, LeaseTimer timer, RaftHostConfig config)
         implements VoteGuard.Replicas {
     private static final Logger LOG = LoggerFactory.getLogger(GuardedReplicas.class);
 
@@ -53,12 +54,32 @@ record GuardedReplicas(RatisGroups groups, LongSupplier nanoTime, Duration headS
 
     @Override
     public boolean holdsBack(UUID groupId) {
+        long headStartNanos = config.electionTimeoutMax().toNanos();
         return groups.find(groupId)
-                .filter(
-                        group ->
-                                group.votingRight()
-                                        .holdsBack(nanoTime.getAsLong(), headStart.toNanos()))
+                .filter(group -> group.votingRight().holdsBack(timer.nanoTime(), headStartNanos))
                 .isPresent();
+    }
+
+    @Override
+    public void voted(UUID groupId, boolean preVote, boolean granted) {
+        groups.find(groupId)
+                .map(group -> group.votingRight().turns())
+                .ifPresent(turns -> turns.voted(preVote, granted, timer.nanoTime()));
+    }
+
+    @Override
+    public Optional<UUID> anyGroupLedBy(UUID peer) {
+        return ledBy(peer).map(RatisGroup::groupId).findAny();
+    }
+
+    @Override
+    public void leaderGone(UUID peer) {
+        ledBy(peer).forEach(group -> new Failover(group, timer, config).begin(peer));
+    }
+
+    private Stream<RatisGroup<?>> ledBy(UUID peer) {
+        return groups.all().stream()
+                .filter(group -> group.alive() && group.leaderHint().equals(Optional.of(peer)));
     }
 
     @Override

@@ -94,7 +94,7 @@ public final class RatisHost implements RaftHost {
                 new VoteGuard(
                         config.storageDir(),
                         this::failed,
-                        new GuardedReplicas(groups, timer::nanoTime, config.electionTimeoutMax()));
+                        new GuardedReplicas(groups, timer, config));
         this.histories =
                 new Histories("mirach-history-" + shortId, groups, timer::nanoTime, this::outvoted);
     }

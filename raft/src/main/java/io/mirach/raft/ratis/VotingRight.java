@@ -30,6 +30,7 @@ final class VotingRight {
 
     private final UUID self;
     private final ReplicaView view;
+    private final ElectionTurns turns = new ElectionTurns();
     // Configurations up to this index are of a former life; -1 if there was none.
     private volatile long bornAt = -1;
     private volatile boolean excluded;
@@ -122,6 +123,15 @@ final class VotingRight {
 
     private boolean stands() {
         return !excluded && mayVote() && view.votesBeyond(Long.MIN_VALUE, self);
+    }
+
+    /** Whether it may stand before its election timeout, in a {@link Failover}. */
+    boolean standsEarly() {
+        return stands() && !paused && !standsLast;
+    }
+
+    ElectionTurns turns() {
+        return turns;
     }
 
     /** Whether {@link #tend} has anything to tell Ratis. */

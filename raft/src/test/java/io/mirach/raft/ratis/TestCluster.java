@@ -9,6 +9,7 @@ import io.mirach.raft.LogSpace;
 import io.mirach.raft.LoopbackPorts;
 import io.mirach.raft.OutcomeUnknownException;
 import io.mirach.raft.Peer;
+import io.mirach.raft.PeerConnections;
 import io.mirach.raft.RaftGroupMembers;
 import io.mirach.raft.RaftHost;
 import io.mirach.raft.RaftHostConfig;
@@ -189,6 +190,14 @@ final class TestCluster implements AutoCloseable {
 
     static RaftHostConfig withTimes(
             RaftHostConfig config, Duration electionTimeout, Duration lease) {
+        return withTimes(config, electionTimeout, lease, config.connections());
+    }
+
+    static RaftHostConfig withTimes(
+            RaftHostConfig config,
+            Duration electionTimeout,
+            Duration lease,
+            PeerConnections connections) {
         return new RaftHostConfig(
                 config.peerId(),
                 config.storageDir(),
@@ -202,7 +211,7 @@ final class TestCluster implements AutoCloseable {
                 config.maxQueuedBytes(),
                 config.checkpointBytes(),
                 config.logRetentionBytes(),
-                config.connections(),
+                connections,
                 RaftMemory.OF_PROCESS,
                 LogSpace.UNLIMITED);
     }

@@ -15,7 +15,7 @@ public final class GivenVotes {
 
     /**
      * Notes a vote before anybody hears of it; durable when the call returns. Blocks; one caller at
-     * a time.
+     * a time for each replica.
      *
      * @param votedFor a peer's id
      * @return false if it must not be given: there was another in that term, or one in a later term

@@ -95,7 +95,15 @@ final class PeerRpc implements RaftServerRpc {
                                 .channel(
                                         epoll
                                                 ? EpollServerSocketChannel.class
-                                                : NioServerSocketChannel.class));
+                                                : NioServerSocketChannel.class),
+                        this::disconnected);
+    }
+
+    private void disconnected(UUID peer) {
+        PeerLink link = links.get(peer);
+        if (link != null && !closed.get()) {
+            new LeaderCheck(peer, link, settings.guard().replicas()).run();
+        }
     }
 
     EventLoop answeringLoop() {

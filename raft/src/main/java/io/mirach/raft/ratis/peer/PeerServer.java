@@ -21,6 +21,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
@@ -69,16 +70,22 @@ final class PeerServer {
     private final SyncedAnswers synced;
     private final UnappliedEntries unapplied;
     private final ByteString ownId;
+    private final Consumer<UUID> disconnected;
     private volatile Channel listening;
 
     /**
      * @param bootstrap with the channel class for {@code loop}
      */
     PeerServer(
-            RaftServer server, PeerSettings settings, EventLoop loop, ServerBootstrap bootstrap) {
+            RaftServer server,
+            PeerSettings settings,
+            EventLoop loop,
+            ServerBootstrap bootstrap,
+            Consumer<UUID> disconnected) {
         this.server = server;
         this.settings = settings;
         this.loop = loop;
+        this.disconnected = disconnected;
         this.ownId = ByteString.copyFromUtf8(settings.peerId().toString());
         this.connections = new DefaultChannelGroup(loop, true);
         AtomicInteger number = new AtomicInteger();
@@ -253,6 +260,7 @@ final class PeerServer {
                 return;
             }
             peer = PeerFrame.peerId(body, 0);
+            channel.closeFuture().addListener(closed -> disconnected.accept(peer));
             allow(settings.maxMessageBytes());
             channel.writeAndFlush(PeerFrame.welcome(channel.alloc()), channel.voidPromise());
         }

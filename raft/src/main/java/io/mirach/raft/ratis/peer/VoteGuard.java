@@ -69,6 +69,17 @@ public final class VoteGuard {
         default boolean holdsBack(UUID groupId) {
             return false;
         }
+
+        /** This host's replica has decided on a candidate's request. */
+        default void voted(UUID groupId, boolean preVote, boolean granted) {}
+
+        /** A group whose replica here follows that peer. Never blocks. */
+        default Optional<UUID> anyGroupLedBy(UUID peer) {
+            return Optional.empty();
+        }
+
+        /** That peer's connection has closed, and it takes no new one. Never blocks. */
+        default void leaderGone(UUID peer) {}
     }
 
     /** What stands behind the guard. */
@@ -81,6 +92,8 @@ public final class VoteGuard {
     private final Replicas replicas;
     // By group, hashed: peers may name any group.
     private final Object[] locks = new Object[256];
+    // Likewise, for the files of votes: all groups of a lost leader vote at the same time.
+    private final Object[] fileLocks = new Object[locks.length];
 
     /**
      * @param failed told if a vote cannot be made durable; the host must end
@@ -90,6 +103,11 @@ public final class VoteGuard {
         this.replicas = replicas;
         this.failed = failed;
         Arrays.setAll(locks, i -> new Object());
+        Arrays.setAll(fileLocks, i -> new Object());
+    }
+
+    Replicas replicas() {
+        return replicas;
     }
 
     /** Appends what a leader has sent. */
@@ -109,6 +127,7 @@ public final class VoteGuard {
             Optional<RequestVoteReplyProto> amidChange = replicas.voteAmidChange(group, request);
             reply = amidChange.isPresent() ? amidChange.get() : vote.run();
         }
+        replicas.voted(group, request.getPreVote(), reply.getServerReply().getSuccess());
         if (!request.getPreVote()) {
             makeDurable(request, reply.getServerReply().getSuccess());
         }
@@ -179,8 +198,7 @@ public final class VoteGuard {
         String candidate = request.getServerRequest().getRequestorId().toStringUtf8();
         boolean first = true;
         try {
-            // One at a time: candidates of several groups are rare.
-            synchronized (this) {
+            synchronized (fileLocks[Math.floorMod(groupId.hashCode(), fileLocks.length)]) {
                 if (given) {
                     first = GivenVotes.note(current, request.getCandidateTerm(), candidate);
                 } else {
