@@ -8,6 +8,7 @@ import io.mirach.ops.chaos.fault.Fault;
 import io.mirach.ops.chaos.fault.Faults;
 import io.mirach.ops.chaos.members.MembersCommand;
 import io.mirach.ops.chaos.workload.Filler;
+import io.mirach.ops.chaos.workload.registers.RegistersWorkload;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.IOException;
@@ -115,6 +116,13 @@ final class ChaosCommand implements Callable<Integer> {
             description = "Data dirs of each node, 1 to 4. Default: ${DEFAULT-VALUE}.")
     int disks;
 
+    @Option(
+            names = "--placement-groups",
+            paramLabel = "N",
+            description =
+                    "1 to 16; cluster init makes 8 on three disks. Default: twice --disks, at least 3.")
+    Optional<Integer> placementGroups = Optional.empty();
+
     @ArgGroup(exclusive = false)
     Fill fill = new Fill();
 
@@ -210,6 +218,12 @@ final class ChaosCommand implements Callable<Integer> {
                     ErrorCode.INVALID_ARGUMENT,
                     "--disks must be 1 to " + Cluster.MAX_DIRS_PER_NODE);
         }
+        int groups = placementGroups.orElse(Math.max(3, 2 * disks));
+        if (groups < 1 || groups > RegistersWorkload.MAX_GROUPS) {
+            throw new MirachException(
+                    ErrorCode.INVALID_ARGUMENT,
+                    "--placement-groups must be 1 to " + RegistersWorkload.MAX_GROUPS);
+        }
         Workloads.check(workload);
         List<Fault> chosen = Faults.parse(faults);
         return new ChaosSettings(
@@ -218,7 +232,7 @@ final class ChaosCommand implements Callable<Integer> {
                 strikes,
                 nodeCount(),
                 disks,
-                Math.max(3, 2 * disks),
+                groups,
                 isZoned(),
                 closed,
                 fill.percent.map(this::level),
@@ -287,6 +301,7 @@ final class ChaosCommand implements Callable<Integer> {
                 + (isZoned() ? " --replicas " + replicas : "")
                 + " --disks "
                 + disks
+                + placementGroups.map(groups -> " --placement-groups " + groups).orElse("")
                 + fill.percent
                         .map(live -> " --live " + live + " --disk-mib " + fill.diskMib)
                         .orElse("")

@@ -28,6 +28,11 @@ import java.util.function.LongFunction;
  * once and then read.
  */
 public final class RegistersWorkload implements Workload {
+    /**
+     * Each placement group needs three of the volume's slots for registers, and one for ballast.
+     */
+    public static final int MAX_GROUPS = Slot.COUNT / 4;
+
     private static final String VOLUME = "registers";
     private static final int EXTENT_BYTES = Volume.MIN_EXTENT_BYTES;
     private static final int[] BLOCKS_IN_EXTENT = {0, 5};
