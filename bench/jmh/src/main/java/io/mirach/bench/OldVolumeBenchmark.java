@@ -3,7 +3,7 @@ package io.mirach.bench;
 import io.mirach.model.Block;
 import io.mirach.server.store.StoreConfig;
 import io.mirach.server.store.direct.ReadBatch;
-import io.mirach.server.store.read.BlocksRead;
+import io.mirach.server.store.read.PendingRead;
 import io.netty.buffer.ByteBuf;
 import java.io.File;
 import java.io.IOException;
@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Supplier;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
 import org.openjdk.jmh.annotations.Fork;
@@ -115,18 +114,33 @@ public class OldVolumeBenchmark {
     public void coldRead(Reads reads) {
         ReadBatch batch = new ReadBatch();
         int[] places = random.ints(reads.count, 0, known.blockCount() / reads.blocks).toArray();
-        List<Supplier<BlocksRead>> begun = new ArrayList<>();
+        List<PendingRead> begun = new ArrayList<>();
         for (int place : places) {
             begun.add(volume.begin(place * reads.blocks, reads.blocks, batch));
         }
         batch.run();
         for (int i = 0; i < places.length; i++) {
-            ByteBuf data = begun.get(i).get().data();
+            ByteBuf data = begun.get(i).finish().data();
             try {
                 known.checkStart(places[i] * reads.blocks, reads.blocks, data);
             } finally {
                 data.release();
             }
+        }
+    }
+
+    /** One block whose place has to be read from RocksDB, and whose segment has to be opened. */
+    @Benchmark
+    @Fork(
+            value = 1,
+            jvmArgsPrepend = {"-Dmirach.stripeRecords=4", "-Dmirach.openSegments=1"})
+    public void readMissingTheIndex() {
+        int block = random.nextInt(known.blockCount());
+        ByteBuf data = volume.read(block, 1);
+        try {
+            known.checkStart(block, 1, data);
+        } finally {
+            data.release();
         }
     }
 

@@ -21,6 +21,7 @@ import io.mirach.server.store.format.LoggedBlock;
 import io.mirach.server.store.format.WriteWindow;
 import io.mirach.server.store.read.BlockRun;
 import io.mirach.server.store.read.BlocksRead;
+import io.mirach.server.store.read.PendingRead;
 import io.mirach.server.store.segment.CopiedSegment;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -33,7 +34,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Supplier;
 
 /**
  * One volume's blocks in the store of one placement group, as a node keeps them: opened with a
@@ -192,9 +192,12 @@ final class StoredVolume implements AutoCloseable {
     }
 
     /** The same in two steps, so that several reads share a batch. */
-    Supplier<BlocksRead> begin(int firstBlock, int blockCount, ReadBatch batch) {
+    PendingRead begin(int firstBlock, int blockCount, ReadBatch batch) {
         BlockRun run = new BlockRun(List.of(HEAD), BLOCKS_PER_EXTENT, firstBlock, blockCount);
-        return store.reader().begin(run, ByteBufAllocator.DEFAULT, batch);
+        PendingRead read = store.reader().begin(run, ByteBufAllocator.DEFAULT);
+        read.fromDisk().openFiles();
+        read.fromDisk().addTo(batch);
+        return read;
     }
 
     /** Compares every byte. */

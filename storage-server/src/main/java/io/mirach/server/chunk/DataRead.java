@@ -2,14 +2,14 @@ package io.mirach.server.chunk;
 
 import io.mirach.model.LayerId;
 import io.mirach.protocol.data.ReadReply;
-import io.mirach.server.store.direct.ReadBatch;
 import io.mirach.server.store.failure.SegmentGoneException;
 import io.mirach.server.store.read.BlockRun;
 import io.mirach.server.store.read.BlocksRead;
+import io.mirach.server.store.read.PendingRead;
 import io.netty.buffer.ByteBufAllocator;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Reads blocks; the caller owns the reply's data. */
 public record DataRead(
@@ -22,28 +22,31 @@ public record DataRead(
         return ifSteady(machine, token, run, machine.store().reader().read(run, allocator));
     }
 
-    @Override
-    public Optional<ReadReply> fromMemory(ChunkStateMachine machine) {
+    /** A read whose blocks are found. */
+    public record Begun(long copyToken, BlockRun run, PendingRead blocks) {}
+
+    /** The first step of {@link #run}. Blocks. */
+    public Begun begin(ChunkStateMachine machine) {
         long token = TargetRead.copyToken(machine);
         BlockRun run = allowed(machine);
-        return machine.store()
-                .reader()
-                .fromMemory(run, allocator)
-                .flatMap(blocks -> ifSteady(machine, token, run, blocks));
+        return new Begun(token, run, machine.store().reader().begin(run, allocator));
     }
 
-    @Override
-    public Supplier<Optional<ReadReply>> begin(ChunkStateMachine machine, ReadBatch batch) {
+    /** The same, but null rather than wait for a disk. */
+    public @Nullable Begun tryBegin(ChunkStateMachine machine) {
         long token = TargetRead.copyToken(machine);
         BlockRun run = allowed(machine);
-        Supplier<BlocksRead> rest = machine.store().reader().begin(run, allocator, batch);
-        return () -> {
-            try {
-                return ifSteady(machine, token, run, rest.get());
-            } catch (SegmentGoneException e) {
-                return Optional.empty();
-            }
-        };
+        PendingRead blocks = machine.store().reader().tryBegin(run, allocator);
+        return blocks == null ? null : new Begun(token, run, blocks);
+    }
+
+    /** The last step of {@link #run}. Blocks only if some data has not arrived. */
+    public Optional<ReadReply> finish(ChunkStateMachine machine, Begun read) {
+        try {
+            return ifSteady(machine, read.copyToken, read.run, read.blocks.finish());
+        } catch (SegmentGoneException e) {
+            return Optional.empty();
+        }
     }
 
     private BlockRun allowed(ChunkStateMachine machine) {

@@ -17,11 +17,6 @@ import java.util.Set;
 public record StatusRead(ReadTarget target, BlockStatusRequest request)
         implements TargetRead<BlockStatusReply> {
     @Override
-    public int blockCount() {
-        return Integer.MAX_VALUE;
-    }
-
-    @Override
     public Optional<BlockStatusReply> run(ChunkStateMachine machine) {
         long token = TargetRead.copyToken(machine);
         GroupTables tables = machine.tables();

@@ -29,7 +29,8 @@ public final class StoreMemory implements AutoCloseable {
             Integer.getInteger("mirach.stripeRecords", 128 << 10);
     private static final long MIN_SHARE_BYTES = 1 << 20;
     // Segments are small: so many are 128 GiB of blocks.
-    private static final int MAX_OPEN_SEGMENTS = 16 << 10;
+    private static final int MAX_OPEN_SEGMENTS =
+            Integer.getInteger("mirach.openSegments", 16 << 10);
 
     private final StoreConfig config;
     private final ReadCache readCache;

@@ -86,17 +86,10 @@ class ReadsBesideWritesTest {
     }
 
     private Optional<int[]> fromMemory(int firstBlock, int blocks) {
-        return replica.machine
-                .store()
-                .reader()
-                .fromMemory(
-                        new BlockRun(
-                                List.of(Commands.HEAD),
-                                EXTENT_BYTES / Block.BYTES,
-                                firstBlock,
-                                blocks),
-                        ByteBufAllocator.DEFAULT)
-                .map(BlockVersions::of);
+        return BlockVersions.inMemory(
+                replica.machine.store(),
+                new BlockRun(
+                        List.of(Commands.HEAD), EXTENT_BYTES / Block.BYTES, firstBlock, blocks));
     }
 
     @Test

@@ -1,8 +1,12 @@
 package io.mirach.server.store;
 
 import io.mirach.model.Block;
+import io.mirach.server.store.read.BlockRun;
 import io.mirach.server.store.read.BlocksRead;
+import io.mirach.server.store.read.PendingRead;
+import io.netty.buffer.ByteBufAllocator;
 import java.util.BitSet;
+import java.util.Optional;
 
 /** For tests whose blocks begin with a number. */
 public final class BlockVersions {
@@ -19,5 +23,15 @@ public final class BlockVersions {
         } finally {
             read.data().release();
         }
+    }
+
+    /** Empty unless places and data are in memory. */
+    public static Optional<int[]> inMemory(ChunkStore store, BlockRun run) {
+        PendingRead read = store.reader().tryBegin(run, ByteBufAllocator.DEFAULT);
+        if (read != null && !read.fromDisk().hasArrived()) {
+            read.discard();
+            return Optional.empty();
+        }
+        return Optional.ofNullable(read).map(whole -> of(whole.finish()));
     }
 }

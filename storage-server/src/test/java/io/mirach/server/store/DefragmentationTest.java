@@ -8,7 +8,6 @@ import io.mirach.model.Block;
 import io.mirach.model.LayerId;
 import io.mirach.raft.LogPosition;
 import io.mirach.server.store.copy.StateExport;
-import io.mirach.server.store.direct.ReadBatch;
 import io.mirach.server.store.failure.StoreFailureListener;
 import io.mirach.server.store.read.BlockRun;
 import io.mirach.server.store.segment.IdleRewrites.Work;
@@ -369,10 +368,9 @@ class DefragmentationTest {
     private int diskReads() {
         int reads = 0;
         for (int block = 0; block < state.versions.length; block += STRIPE) {
-            ReadBatch batch = new ReadBatch();
-            var read = store.reader().begin(stripeAt(block), ByteBufAllocator.DEFAULT, batch);
-            reads += batch.run();
-            read.get().data().release();
+            var read = store.reader().begin(stripeAt(block), ByteBufAllocator.DEFAULT);
+            reads += read.fromDisk().fetch();
+            read.finish().data().release();
         }
         return reads;
     }

@@ -151,9 +151,6 @@ class LayeredReadsTest {
     }
 
     private Optional<int[]> fromMemory(List<LayerId> chain) {
-        return store.reader()
-                .fromMemory(
-                        new BlockRun(chain, BLOCKS_PER_EXTENT, FIRST, 3), ByteBufAllocator.DEFAULT)
-                .map(BlockVersions::of);
+        return BlockVersions.inMemory(store, new BlockRun(chain, BLOCKS_PER_EXTENT, FIRST, 3));
     }
 }

@@ -35,9 +35,6 @@ import io.mirach.server.chunk.HeldVolumes;
 import io.mirach.server.chunk.ReadTarget;
 import io.mirach.server.chunk.StatusRead;
 import io.mirach.server.chunk.TargetRead;
-import io.mirach.server.store.ChunkStore;
-import io.mirach.server.store.failure.DamagedBlockException;
-import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.space.Claim;
 import io.mirach.server.store.space.FreeSpace;
 import io.mirach.server.transport.RequestHandler;
@@ -54,22 +51,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Answers block requests and orders of the placement groups that this node serves. Writes and
  * orders go through the group's log; reads are answered from the store once the log says that this
  * replica may.
  *
- * <p>Threading: any thread; never blocks, but for the small reads of a lone reader from a quick
- * disk. Other reads run on the reader threads, writes are answered on the apply thread. Every
- * future fails with {@link MirachException}, by itself or as the cause of a CompletionException.
+ * <p>Threading: any thread; never blocks. Small reads are answered on the event loop that asks,
+ * other reads on the reader threads, and writes on the apply thread. Every future fails with {@link
+ * MirachException}, by itself or as the cause of a CompletionException.
  */
 public final class ChunkService implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(ChunkService.class);
     // To copy and verify more would hold up the other requests of an event loop.
-    private static final int MEMORY_READ_BLOCKS = 32;
+    private static final int LOOP_READ_BLOCKS = 32;
 
     private final ChunkServiceConfig config;
     private final PeerRoom peerRoom;
@@ -384,91 +379,64 @@ public final class ChunkService implements AutoCloseable {
     private CompletableFuture<ReadReply> read(ReadRequest request, boolean contentStays) {
         ReadTarget target =
                 new ReadTarget(request.volume(), request.epoch(), request.layer(), contentStays);
-        return whenReadable(
-                request.placementGroup(),
-                request.strict(),
-                new DataRead(target, request.firstBlock(), request.blockCount(), allocator));
+        ServedGroup group = groups.get(request.placementGroup());
+        if (group == null) {
+            return noSuchGroup(request.placementGroup());
+        }
+        DataRead work = new DataRead(target, request.firstBlock(), request.blockCount(), allocator);
+        ServedRead read = new ServedRead(groups, group, work);
+        LoopReads loop = LoopReads.current();
+        CompletableFuture<Void> allowed = readable(group, request.strict(), target);
+        if (allowed.isDone() && !allowed.isCompletedExceptionally()) {
+            return start(read, loop);
+        }
+        // The log's thread does no work for a read.
+        return loop == null
+                ? allowed.thenCompose(nothing -> onThread(group, work))
+                : allowed.thenComposeAsync(nothing -> start(read, loop), loop.loop);
+    }
+
+    private CompletableFuture<ReadReply> start(ServedRead read, @Nullable LoopReads loop) {
+        if (read.blockCount() > LOOP_READ_BLOCKS) {
+            read.finishOnThread();
+        } else if (read.begin()) {
+            if (loop == null) {
+                read.finishOnThread();
+            } else {
+                // A second dir may have been added since the start.
+                loop.add(read, read.blockCount() <= config.smallReadBlocks() && dirs.size() == 1);
+            }
+        }
+        return read.answer;
     }
 
     /** Finds what is allocated of a range in this group, or what differs from a snapshot there. */
     public CompletableFuture<BlockStatusReply> blockStatus(BlockStatusRequest request) {
         ReadTarget target =
                 new ReadTarget(request.volume(), request.epoch(), request.layer(), true);
-        return whenReadable(
-                request.placementGroup(), request.strict(), new StatusRead(target, request));
+        ServedGroup group = groups.get(request.placementGroup());
+        if (group == null) {
+            return noSuchGroup(request.placementGroup());
+        }
+        return readable(group, request.strict(), target)
+                .thenCompose(nothing -> onThread(group, new StatusRead(target, request)));
     }
 
-    private <R> CompletableFuture<R> whenReadable(
-            PlacementGroupId id, boolean strict, TargetRead<R> work) {
-        ServedGroup group = groups.get(id);
-        if (group == null) {
-            return noSuchGroup(id);
-        }
-        Thread asking = Thread.currentThread();
+    private CompletableFuture<Void> readable(ServedGroup group, boolean strict, ReadTarget target) {
         // The state is looked at after the log's word: what was acknowledged before the read came
         // is in it. That the lease may end meanwhile does no harm, later state is as good.
-        return group.readable(strict)
-                .thenCompose(
+        CompletableFuture<Void> leads = group.readable(strict);
+        return target.mayBeHead()
+                ? leads.thenCompose(
                         nothing ->
-                                Optional.of(work.target())
-                                        .filter(ReadTarget::mayBeHead)
-                                        .flatMap(
-                                                head ->
-                                                        seals.first(
-                                                                group, head.volume(), head.layer()))
-                                        .orElseGet(() -> CompletableFuture.completedFuture(null)))
-                .thenCompose(nothing -> start(group, work, Thread.currentThread() == asking));
+                                seals.first(group, target.volume(), target.layer()).orElse(leads))
+                : leads;
     }
 
-    /**
-     * @param here whether this thread may do a little work
-     */
-    private <R> CompletableFuture<R> start(ServedGroup group, TargetRead<R> work, boolean here) {
-        ChunkStateMachine machine = group.machine();
-        if (here && work.blockCount() <= MEMORY_READ_BLOCKS) {
-            Optional<R> found = guarded(group, () -> work.fromMemory(machine));
-            if (found.isPresent()) {
-                return CompletableFuture.completedFuture(found.get());
-            }
-        }
-        ReaderThreads.Read<R> read =
-                batch -> {
-                    Supplier<Optional<R>> rest = guarded(group, () -> work.begin(machine, batch));
-                    Supplier<R> again = () -> work.untilSteady(machine);
-                    return () -> guarded(group, () -> rest.get().orElseGet(again));
-                };
-        // A second dir may have been added since the start.
-        boolean mayStay = here && work.blockCount() <= config.smallReadBlocks() && dirs.size() == 1;
-        return group.dir().readers().submit(work.blockCount(), mayStay, read);
-    }
-
-    private <R> R guarded(ServedGroup group, Supplier<R> work) {
-        ChunkStore store = group.machine().store();
-        try {
-            return work.get();
-        } catch (DamagedBlockException e) {
-            throw group.machine().damageListener().refusal(group.machine().groupId(), e);
-        } catch (StoreException e) {
-            if (!groups.contains(group)) {
-                throw new MirachException(
-                        ErrorCode.NO_SUCH_PLACEMENT_GROUP, group.id() + " left this node", e);
-            }
-            if (group.machine().store() != store) {
-                throw new MirachException(
-                        ErrorCode.NOT_READY, group.id() + " is being brought up here", e);
-            }
-            if (e.isShortage()) {
-                throw new MirachException(ErrorCode.BACK_PRESSURED, e.getMessage(), e);
-            }
-            LOG.error("{} cannot be read", group.id(), e);
-            if (e.isCorruption()) {
-                group.machine()
-                        .damageListener()
-                        .recordsDamaged(group.machine().groupId(), e.getMessage());
-            }
-            group.stepAside();
-            throw new MirachException(ErrorCode.DAMAGED_BLOCK, e.getMessage(), e);
-        }
+    private <R> CompletableFuture<R> onThread(ServedGroup group, TargetRead<R> work) {
+        return group.dir()
+                .readers()
+                .submit(() -> groups.read(group, () -> work.untilSteady(group.machine())));
     }
 
     private static <R> CompletableFuture<R> noSuchGroup(PlacementGroupId id) {

@@ -12,8 +12,8 @@ import io.mirach.protocol.data.WriteRequest;
  * @param readerThreads threads that read from one data dir
  * @param maxQueuedReads reads that wait for such a thread; beyond it they are refused with
  *     BACK_PRESSURED
- * @param smallReadBlocks a read of at most so many blocks may be done by the thread that asks for
- *     it, which a disk that begins to hang holds once; with 0, that thread only looks into memory
+ * @param smallReadBlocks a read of at most so many blocks may be submitted by its event loop, which
+ *     a disk that hangs can hold; with 0, only reader threads submit
  */
 public record ChunkServiceConfig(
         long maxWriteBytesInFlight,
@@ -21,7 +21,7 @@ public record ChunkServiceConfig(
         int readerThreads,
         int maxQueuedReads,
         int smallReadBlocks) {
-    // Each waits for one batch of reads at a time, and disks take many at once.
+    // Each waits for one look-up or large read at a time, and disks take many at once.
     private static final int MIN_DEFAULT_READERS = 8;
 
     public ChunkServiceConfig {

@@ -1,11 +1,8 @@
 package io.mirach.server.chunk.service;
 
-import static java.util.Objects.requireNonNull;
-
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.scheduler.Scheduler;
-import io.mirach.server.store.direct.ReadBatch;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,87 +15,37 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.LongSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
-/**
- * The threads that read from one data dir, behind a bounded queue. The reads that come while a
- * thread wakes up go to the disk together. A reader who waits for each answer is served by the
- * thread that asks, as long as the disk is quicker than two hand-overs are worth. Thread-safe.
- */
+/** The threads that wait for one data dir, behind a bounded queue. Thread-safe. */
 final class ReaderThreads implements AutoCloseable {
-    /** Work in two steps. */
-    interface Read<R> {
-        /** Adds to the batch what it needs; the rest is called once, after the batch has run. */
-        Supplier<R> begin(ReadBatch batch);
-    }
-
     private static final String STOPPING = "this node is stopping";
-    // Half or twice as many are no faster.
-    private static final int BATCH_READS = 8;
-    private static final int BATCH_BLOCKS = 64;
-    // The look-ups of a batch are serial. If they wait for the disk, more threads do them.
-    private static final long LOOK_UPS_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
-    // A read that comes sooner after an answer was waiting in a socket: its sender is not alone.
-    private static final long ROUND_TRIP_NANOS = TimeUnit.MICROSECONDS.toNanos(15);
-    private static final long QUICK_NANOS = TimeUnit.MICROSECONDS.toNanos(250);
-    private static final int SAMPLES = 16;
     private static final long IDLE_SECONDS = 60;
     private static final long STUCK_SECONDS = 3;
     // Fetches may take this part of the queue.
     private static final int OFFERED_PART = 8;
 
-    private record Task<R>(Read<R> work, CompletableFuture<R> result) {
-        /** Returns the second step, which returns the answer to give. None of the three throws. */
-        Supplier<Runnable> begin(ReadBatch batch) {
-            try {
-                Supplier<R> rest = work.begin(batch);
-                return () -> finish(rest);
-            } catch (Throwable e) {
-                return () -> () -> result.completeExceptionally(e);
-            }
-        }
+    private final class Task implements Runnable {
+        private final int reads;
+        private final Runnable work;
+        private final Consumer<MirachException> refused;
 
-        private Runnable finish(Supplier<R> rest) {
-            try {
-                R found = rest.get();
-                return () -> result.complete(found);
-            } catch (Throwable e) {
-                return () -> result.completeExceptionally(e);
-            }
+        Task(int reads, Runnable work, Consumer<MirachException> refused) {
+            this.reads = reads;
+            this.work = work;
+            this.refused = refused;
         }
-    }
-
-    /** Takes further reads until it is closed. */
-    private final class Batch implements Runnable {
-        private final List<Task<?>> tasks = new ArrayList<>();
-        private long blocks;
 
         @Override
         public void run() {
-            close(this);
-            long start = nanoTime.getAsLong();
-            ReadBatch pieces = new ReadBatch();
-            List<Supplier<Runnable>> rests = new ArrayList<>(tasks.size());
-            tasks.forEach(task -> rests.add(task.begin(pieces)));
-            lookedUp((nanoTime.getAsLong() - start) / tasks.size());
-            try {
-                pieces.run();
-            } finally {
-                // The second steps may wait for the disk, too.
-                List<Runnable> answers = rests.stream().map(Supplier::get).toList();
-                ended(start);
-                answers.forEach(Runnable::run);
-            }
+            queuedReads.addAndGet(-reads);
+            work.run();
         }
 
         void refuse(ErrorCode code, String detail) {
-            close(this);
-            ended(nanoTime.getAsLong());
-            for (Task<?> task : tasks) {
-                task.result.completeExceptionally(new MirachException(code, detail));
-            }
+            queuedReads.addAndGet(-reads);
+            refused.accept(new MirachException(code, detail));
         }
     }
 
@@ -108,28 +55,18 @@ final class ReaderThreads implements AutoCloseable {
     // Bounded by queuedReads.
     private final BlockingQueue<Runnable> queue = new LinkedBlockingQueue<>();
     private final ExecutorService executor;
-    private final LongSupplier nanoTime;
-    // All below under this.
-    private @Nullable Batch open;
-    private int queuedReads;
-    private int batchesUnderWay;
-    private long endedNanos;
-    private long usualNanos;
-    private long usualLookUpNanos;
-    private boolean wasAlone;
+    private final AtomicInteger queuedReads = new AtomicInteger();
 
-    ReaderThreads(int threads, int maxQueued, LongSupplier nanoTime) {
-        this(threads, maxQueued, nanoTime, Scheduler.delayed(STUCK_SECONDS, TimeUnit.SECONDS));
+    ReaderThreads(int threads, int maxQueued) {
+        this(threads, maxQueued, Scheduler.delayed(STUCK_SECONDS, TimeUnit.SECONDS));
     }
 
     /**
      * @param later runs a task after the time in which a sound disk certainly ends some read
      */
-    ReaderThreads(int threads, int maxQueued, LongSupplier nanoTime, Executor later) {
+    ReaderThreads(int threads, int maxQueued, Executor later) {
         this.maxQueued = maxQueued;
         this.later = later;
-        this.nanoTime = nanoTime;
-        this.endedNanos = nanoTime.getAsLong();
         AtomicInteger number = new AtomicInteger();
         this.executor =
                 Scheduler.workers(
@@ -141,70 +78,33 @@ final class ReaderThreads implements AutoCloseable {
 
     /** Runs {@code work} on a thread of its own; fails with BACK_PRESSURED if too many wait. */
     <R> CompletableFuture<R> submit(Supplier<R> work) {
-        return submit(Integer.MAX_VALUE, false, batch -> work);
+        CompletableFuture<R> result = new CompletableFuture<>();
+        execute(
+                1,
+                () -> {
+                    try {
+                        result.complete(work.get());
+                    } catch (Throwable e) {
+                        result.completeExceptionally(e);
+                    }
+                },
+                result::completeExceptionally);
+        return result;
     }
 
-    /**
-     * The same for a read, which may share its thread with others.
-     *
-     * @param mayStay whether this thread may wait for the disk
-     */
-    <R> CompletableFuture<R> submit(int blockCount, boolean mayStay, Read<R> work) {
-        Task<R> task = new Task<>(work, new CompletableFuture<>());
-        Batch begun = null;
-        boolean stays;
-        synchronized (this) {
-            if (queuedReads >= maxQueued) {
-                return CompletableFuture.failedFuture(
-                        new MirachException(
-                                ErrorCode.BACK_PRESSURED, maxQueued + " reads wait already"));
-            }
-            stays = comesAloneAgain() && mayStay && usualNanos < QUICK_NANOS;
-            if (open == null
-                    || open.tasks.size() >= BATCH_READS
-                    || open.tasks.size() * usualLookUpNanos > LOOK_UPS_NANOS
-                    || open.blocks + blockCount > BATCH_BLOCKS) {
-                open = begun = new Batch();
-                batchesUnderWay++;
-            }
-            open.tasks.add(task);
-            open.blocks += blockCount;
-            queuedReads++;
+    /** Either runs the work of so many reads, or refuses it. Neither may throw. */
+    void execute(int reads, Runnable work, Consumer<MirachException> refused) {
+        Task task = new Task(reads, work, refused);
+        if (queuedReads.getAndAdd(reads) >= maxQueued) {
+            task.refuse(ErrorCode.BACK_PRESSURED, maxQueued + " reads wait already");
+            return;
         }
-        if (stays) {
-            requireNonNull(begun).run();
-        } else if (begun != null) {
-            try {
-                executor.execute(begun);
-            } catch (RejectedExecutionException ended) {
-                begun.refuse(ErrorCode.SHUTTING_DOWN, STOPPING);
-            }
-            watch();
+        try {
+            executor.execute(task);
+        } catch (RejectedExecutionException ended) {
+            task.refuse(ErrorCode.SHUTTING_DOWN, STOPPING);
         }
-        return task.result;
-    }
-
-    private boolean comesAloneAgain() {
-        boolean before = wasAlone;
-        wasAlone = batchesUnderWay == 0 && nanoTime.getAsLong() - endedNanos >= ROUND_TRIP_NANOS;
-        return before && wasAlone;
-    }
-
-    private synchronized void close(Batch batch) {
-        queuedReads -= batch.tasks.size();
-        if (open == batch) {
-            open = null;
-        }
-    }
-
-    private synchronized void lookedUp(long nanosEach) {
-        usualLookUpNanos += (nanosEach - usualLookUpNanos) / SAMPLES;
-    }
-
-    private synchronized void ended(long startNanos) {
-        batchesUnderWay--;
-        endedNanos = nanoTime.getAsLong();
-        usualNanos += (endedNanos - startNanos - usualNanos) / SAMPLES;
+        watch();
     }
 
     /** Runs work that nobody waits for, unless it would crowd out reads. */
@@ -239,7 +139,7 @@ final class ReaderThreads implements AutoCloseable {
     private void refuseWaiting(ErrorCode code, String detail) {
         List<Runnable> waiting = new ArrayList<>();
         queue.drainTo(waiting);
-        waiting.forEach(batch -> ((Batch) batch).refuse(code, detail));
+        waiting.forEach(task -> ((Task) task).refuse(code, detail));
     }
 
     /** Ends the threads once they are done with what they do; what waits fails. */

@@ -8,8 +8,7 @@ record ServedDir(UUID id, ReaderThreads readers, FairWrites writes) {
     static ServedDir of(UUID id, ChunkServiceConfig config) {
         return new ServedDir(
                 id,
-                new ReaderThreads(
-                        config.readerThreads(), config.maxQueuedReads(), Scheduler::nanoTime),
+                new ReaderThreads(config.readerThreads(), config.maxQueuedReads()),
                 new FairWrites(config.writeShareBytes(), Scheduler::nanoTime));
     }
 

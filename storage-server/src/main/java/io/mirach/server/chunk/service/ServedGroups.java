@@ -1,18 +1,28 @@
 package io.mirach.server.chunk.service;
 
 import io.mirach.model.PlacementGroupId;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import io.mirach.server.store.ChunkStore;
+import io.mirach.server.store.failure.DamagedBlockException;
+import io.mirach.server.store.failure.StoreException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The replicas that this node serves. While one moves between its data dirs, a group has two here.
  * Requests name only the group, and go to the one that leads. Thread-safe.
  */
 final class ServedGroups {
+    private static final Logger LOG = LoggerFactory.getLogger(ServedGroups.class);
+
     // No list is empty, and none is changed. The oldest replica comes first.
     private final Map<PlacementGroupId, List<ServedGroup>> groups = new ConcurrentHashMap<>();
 
@@ -61,5 +71,35 @@ final class ServedGroups {
             }
         }
         return replicas.get(0);
+    }
+
+    /** Runs a read of a group's store, reports damage, and fails with what the client is told. */
+    <R> R read(ServedGroup group, Supplier<R> work) {
+        ChunkStore store = group.machine().store();
+        try {
+            return work.get();
+        } catch (DamagedBlockException e) {
+            throw group.machine().damageListener().refusal(group.machine().groupId(), e);
+        } catch (StoreException e) {
+            if (!contains(group)) {
+                throw new MirachException(
+                        ErrorCode.NO_SUCH_PLACEMENT_GROUP, group.id() + " left this node", e);
+            }
+            if (group.machine().store() != store) {
+                throw new MirachException(
+                        ErrorCode.NOT_READY, group.id() + " is being brought up here", e);
+            }
+            if (e.isShortage()) {
+                throw new MirachException(ErrorCode.BACK_PRESSURED, e.getMessage(), e);
+            }
+            LOG.error("{} cannot be read", group.id(), e);
+            if (e.isCorruption()) {
+                group.machine()
+                        .damageListener()
+                        .recordsDamaged(group.machine().groupId(), e.getMessage());
+            }
+            group.stepAside();
+            throw new MirachException(ErrorCode.DAMAGED_BLOCK, e.getMessage(), e);
+        }
     }
 }

@@ -1,6 +1,8 @@
 package io.mirach.server.store.direct;
 
 import java.nio.channels.Channel;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * A file that is open for a {@link ReadBatch}. Closing waits for nobody: a read that it overtakes
@@ -9,9 +11,10 @@ import java.nio.channels.Channel;
 public final class DirectFile implements Channel {
     final DirectFiles disk;
     final int descriptor;
-    // Under this. The descriptor stays until they are done, or it might become another file's.
-    private int readers;
-    private volatile boolean open = true;
+    // Submissions under way, and one until it is closed. The descriptor stays until they are done,
+    // or it might become another file's. No lock: closing may wait for the disk.
+    private final AtomicInteger users = new AtomicInteger(1);
+    private final AtomicBoolean open = new AtomicBoolean(true);
 
     DirectFile(DirectFiles disk, int descriptor) {
         this.disk = disk;
@@ -19,26 +22,29 @@ public final class DirectFile implements Channel {
     }
 
     /** Returns false if it is closed; else {@link #leave} must follow. */
-    synchronized boolean enter() {
-        readers += open ? 1 : 0;
-        return open;
+    boolean enter() {
+        return isOpen() && users.getAndUpdate(count -> count == 0 ? 0 : count + 1) > 0;
     }
 
-    synchronized void leave() {
-        if (--readers == 0 && !open) {
+    void leave() {
+        if (users.decrementAndGet() == 0) {
             Linux.close(descriptor);
         }
     }
 
-    @Override
-    public boolean isOpen() {
-        return open;
+    /** Whether {@link ReadBatch#submitOnLoop} is likely to get a read of it under way. */
+    public boolean takesReadsOnLoop() {
+        return disk.takesReadsOnLoop();
     }
 
     @Override
-    public synchronized void close() {
-        if (enter()) {
-            open = false;
+    public boolean isOpen() {
+        return open.get();
+    }
+
+    @Override
+    public void close() {
+        if (open.getAndSet(false)) {
             leave();
         }
     }

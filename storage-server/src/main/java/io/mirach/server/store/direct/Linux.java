@@ -10,13 +10,16 @@ import org.slf4j.LoggerFactory;
  * direct reads take whole pages, twice the bytes of a block in a log, and only one at a time.
  */
 final class Linux {
+    static final int EPERM = 1;
     static final int EINTR = 4;
     static final int EINVAL = 22;
+    static final int EOPNOTSUPP = 95;
 
     private static final Logger LOG = LoggerFactory.getLogger(Linux.class);
     private static final boolean IS_ARM = Platform.ARCH.equals("aarch64");
     private static final int O_CLOEXEC = 0x80000;
     private static final int O_DIRECT = IS_ARM ? 0x10000 : 0x4000;
+    private static final int O_NOATIME = 0x40000;
     private static final int O_WRONLY = 1;
     private static final long AT_FDCWD = -100;
     private static final long AT_SYMLINK_NOFOLLOW = 0x100;
@@ -47,7 +50,14 @@ final class Linux {
         }
     }
 
-    private static native int open(String path, int flags);
+    private static native int open(byte[] path, int flags);
+
+    /** JNA's own conversion calls back into Java, which takes a sixth of the time of an open. */
+    private static int open(String path, int flags) {
+        return open(Native.toByteArray(path), flags);
+    }
+
+    private static native int eventfd(int count, int flags);
 
     static native int close(int descriptor);
 
@@ -55,12 +65,18 @@ final class Linux {
 
     private static native long syscall(long number, long a, String b, long c, long d, long[] e);
 
+    private static native long syscall(long number, long a, long b, long[] c);
+
+    private static native long syscall(long number, long a, long[] b);
+
     private static long orError(long result) {
         return result < 0 ? -Native.getLastError() : result;
     }
 
     static int openDirect(String path) {
-        return (int) orError(open(path, O_DIRECT | O_CLOEXEC));
+        // A new access time would make a read wait for the journal. Only the owner may refuse it.
+        long result = orError(open(path, O_DIRECT | O_CLOEXEC | O_NOATIME));
+        return (int) (result == -EPERM ? orError(open(path, O_DIRECT | O_CLOEXEC)) : result);
     }
 
     static long allocatedBytes(String path) {
@@ -81,16 +97,24 @@ final class Linux {
         return result;
     }
 
-    static long ioSetup(int requests, long contextAddress) {
-        return orError(syscall(IO_SETUP, requests, contextAddress, 0, 0, 0));
+    static int openEventCounter() {
+        return (int) orError(eventfd(0, O_CLOEXEC));
     }
 
-    static long ioSubmit(long context, int count, long pointersAddress) {
-        return orError(syscall(IO_SUBMIT, context, count, pointersAddress, 0, 0));
+    /** Returns the context. */
+    static long ioSetup(int requests) {
+        long[] context = new long[1];
+        long result = orError(syscall(IO_SETUP, requests, context));
+        return result < 0 ? result : context[0];
     }
 
-    /** Waits for so many. */
-    static long ioGetEvents(long context, int count, long eventsAddress) {
-        return orError(syscall(IO_GETEVENTS, context, count, count, eventsAddress, 0));
+    static long ioSubmit(long context, long[] requestAddresses) {
+        return orError(syscall(IO_SUBMIT, context, requestAddresses.length, requestAddresses));
+    }
+
+    /** Waits for the least number of events, or until the timeout. */
+    static long ioGetEvents(
+            long context, int least, int most, long eventsAddress, long timeoutAddress) {
+        return orError(syscall(IO_GETEVENTS, context, least, most, eventsAddress, timeoutAddress));
     }
 }

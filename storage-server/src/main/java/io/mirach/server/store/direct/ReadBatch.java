@@ -4,6 +4,8 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Pieces of files that go to the disk together, neighbours as one read. It judges nothing: a piece
@@ -27,6 +29,7 @@ public final class ReadBatch {
         private final DirectFile file;
         private final long offset;
         private final ByteBuffer into;
+        private @Nullable Waiter waiter;
         private boolean read;
 
         private Piece(DirectFile file, long offset, ByteBuffer into) {
@@ -46,16 +49,45 @@ public final class ReadBatch {
     }
 
     /** Neighbours, and the sectors that they lie in. */
-    private record Span(List<Piece> pieces, int sectorBytes, long offset, int length) {
+    record Span(List<Piece> pieces, int sectorBytes, long offset, int length) {
         DirectFile file() {
             return pieces.get(0).file;
         }
+
+        /**
+         * @param result how many bytes came to that index, or a negated {@code errno}
+         */
+        void fill(ByteBuffer from, int index, long result) {
+            if (result == -Linux.EINVAL) {
+                file().disk.refused(sectorBytes);
+            }
+            for (Piece piece : pieces) {
+                if (piece.end() <= offset + result && piece.file.isOpen()) {
+                    int start = index + (int) (piece.offset - offset);
+                    piece.into.put(piece.into.position(), from, start, piece.into.remaining());
+                    piece.read = true;
+                }
+            }
+        }
+
+        /** Called once, whether it was read or not. */
+        void end() {
+            for (Piece piece : pieces) {
+                if (piece.waiter != null && piece.waiter.piecesLeft.decrementAndGet() == 0) {
+                    piece.waiter.task.run();
+                }
+            }
+        }
     }
 
-    private final List<Piece> pieces = new ArrayList<>();
+    private record Waiter(AtomicInteger piecesLeft, Runnable task) {}
+
+    // Replaced for each submission, whose spans are views of it.
+    private List<Piece> pieces = new ArrayList<>();
+    private int awaitedPieces;
 
     /**
-     * @param into borrowed until {@link #run} returns; what remains of it is filled
+     * @param into borrowed until the piece has ended; what remains of it is filled
      */
     public Piece add(DirectFile file, long offset, ByteBuffer into) {
         if (offset < 0 || into.remaining() > MAX_BYTES) {
@@ -67,34 +99,71 @@ public final class ReadBatch {
     }
 
     /**
-     * Reads what was added since the last call. Blocks.
+     * Runs a task once the pieces that were added since the last call have ended, read or not.
+     *
+     * @param task may run on an event loop, or before this returns; must neither block nor throw
+     */
+    public void whenEnded(Runnable task) {
+        int count = pieces.size() - awaitedPieces;
+        Waiter waiter = new Waiter(new AtomicInteger(count), task);
+        while (awaitedPieces < pieces.size()) {
+            pieces.get(awaitedPieces++).waiter = waiter;
+        }
+        if (count == 0) {
+            task.run();
+        }
+    }
+
+    /**
+     * Reads what was added, which leaves the batch empty. Blocks.
      *
      * @return how many disk reads that took
      */
     public int run() {
-        int reads = 0;
-        ReadQueue queue = pieces.isEmpty() ? null : ReadQueue.take();
-        if (queue != null) {
-            pieces.sort(IN_FILE_ORDER);
-            List<Span> queued = new ArrayList<>();
-            for (int from = 0; from < pieces.size(); ) {
-                Span span = spanFrom(from);
-                from += span.pieces.size();
-                if (!queue.takes(span.length)) {
-                    run(queue, queued);
-                }
-                if (span.length > 0 && span.file().enter()) {
-                    queue.add(span.file().descriptor, span.offset, span.length);
-                    queued.add(span);
-                    reads++;
-                }
-            }
-            run(queue, queued);
-            // Not after an exception: the disk may still write to its memory.
-            queue.giveBack();
+        List<Span> spans = takeSpans();
+        readHere(spans);
+        return spans.size();
+    }
+
+    /** The same, but the reads end on a loop. Blocks for those that do not fit into its queue. */
+    public void submit(LoopQueue loop) {
+        List<Span> spans = takeSpans();
+        readHere(spans.subList(loop.queue.submit(spans, true), spans.size()));
+    }
+
+    /** The same for the loop itself: what would have to wait ends unread. */
+    public void submitOnLoop(LoopQueue loop) {
+        List<Span> spans = takeSpans();
+        for (int i = loop.queue.submit(spans, false); i < spans.size(); i++) {
+            spans.get(i).end();
         }
-        pieces.clear();
-        return reads;
+    }
+
+    private static void readHere(List<Span> spans) {
+        ReadQueue queue = spans.isEmpty() ? null : ReadQueue.take();
+        if (queue == null) {
+            spans.forEach(Span::end);
+            return;
+        }
+        for (int from = 0; from < spans.size(); ) {
+            from += queue.submit(spans.subList(from, spans.size()), true);
+            queue.collectAll();
+        }
+        // Not after an exception: the disk may still write to its memory.
+        queue.giveBack();
+    }
+
+    private List<Span> takeSpans() {
+        pieces.sort(IN_FILE_ORDER);
+        List<Span> spans = new ArrayList<>(pieces.size());
+        for (int from = 0; from < pieces.size(); ) {
+            Span span = spanFrom(from);
+            from += span.pieces.size();
+            spans.add(span);
+        }
+        pieces = new ArrayList<>();
+        awaitedPieces = 0;
+        return spans;
     }
 
     /** Its length is 0 if its disk takes no such reads. */
@@ -115,25 +184,5 @@ public final class ReadBatch {
         long offset = first.offset & -sector;
         long endOfSector = (end + sector - 1) & -sector;
         return new Span(pieces.subList(from, to), sector, offset, (int) (endOfSector - offset));
-    }
-
-    private static void run(ReadQueue queue, List<Span> spans) {
-        queue.run();
-        for (int read = 0; read < spans.size(); read++) {
-            Span span = spans.get(read);
-            long result = queue.result(read);
-            span.file().leave();
-            if (result == -Linux.EINVAL) {
-                span.file().disk.refused(span.sectorBytes);
-            }
-            for (Piece piece : span.pieces) {
-                if (piece.end() <= span.offset + result && piece.file.isOpen()) {
-                    queue.copy(read, (int) (piece.offset - span.offset), piece.into);
-                    piece.read = true;
-                }
-            }
-        }
-        spans.clear();
-        queue.clear();
     }
 }

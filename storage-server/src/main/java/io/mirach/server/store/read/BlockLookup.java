@@ -11,6 +11,7 @@ import io.mirach.server.store.format.LoggedStripe;
 import io.mirach.server.store.read.BlockLayers.Stored;
 import io.mirach.server.store.segment.LoggedStripes;
 import java.util.Arrays;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 
@@ -60,21 +61,47 @@ final class BlockLookup {
 
     /** Returns false unless the records in memory give each block a place, or no layer. */
     boolean inMemory() {
+        return withoutSnapshot(null);
+    }
+
+    /**
+     * The same, but reads the stripes that are not in memory. They are of one moment if no commit
+     * has changed any record meanwhile.
+     *
+     * @param newest gets a key's current value, or null
+     */
+    boolean withoutSnapshot(@Nullable UnaryOperator<byte[]> newest) {
         long[] found = search == null ? layers : search.remembered();
         if (found == null) {
             return false;
         }
         layers = found;
+        byte[] record = null;
         for (int i = 0; i < layers.length; i++) {
-            if (layers[i] != BlockLayers.HOLE) {
-                byte[] record = stripes.remembered(layers[i], LoggedStripe.number(block(i)));
-                places[i] = record == null ? null : LoggedStripe.place(record, block(i));
-                if (places[i] == null) {
-                    return false;
+            if (layers[i] == BlockLayers.HOLE) {
+                continue;
+            }
+            if (beginsRecord(i)) {
+                long number = LoggedStripe.number(block(i));
+                record = stripes.remembered(layers[i], number);
+                if (record == null && newest != null && version.holds(token)) {
+                    record =
+                            keep(
+                                    layers[i],
+                                    number,
+                                    newest.apply(ChunkKeys.loggedStripe(layers[i], number)));
                 }
+            }
+            places[i] = record == null ? null : LoggedStripe.place(record, block(i));
+            if (places[i] == null) {
+                return false;
             }
         }
         return version.holds(token);
+    }
+
+    private boolean beginsRecord(int i) {
+        return i == 0 || layers[i] != layers[i - 1] || block(i) % LoggedStripe.BLOCKS == 0;
     }
 
     /**
@@ -90,7 +117,7 @@ final class BlockLookup {
             if (layers[i] == BlockLayers.HOLE) {
                 continue;
             }
-            if (i == 0 || layers[i] != layers[i - 1] || block(i) % LoggedStripe.BLOCKS == 0) {
+            if (beginsRecord(i)) {
                 record = stripe(layers[i], LoggedStripe.number(block(i)), snapshot);
             }
             places[i] = LoggedStripe.place(record, block(i));
@@ -102,11 +129,14 @@ final class BlockLookup {
 
     private byte[] stripe(long layer, long number, Stored snapshot) throws RocksDBException {
         byte[] record = stripes.remembered(layer, number);
-        if (record == null || !version.holds(token)) {
-            byte[] stored = snapshot.get(ChunkKeys.loggedStripe(layer, number));
-            record = stored == null ? NO_PLACES : stored;
-            stripes.offer(layer, number, record, token);
-        }
+        return record != null && version.holds(token)
+                ? record
+                : keep(layer, number, snapshot.get(ChunkKeys.loggedStripe(layer, number)));
+    }
+
+    private byte[] keep(long layer, long number, byte @Nullable [] stored) {
+        byte[] record = stored == null ? NO_PLACES : stored;
+        stripes.offer(layer, number, record, token);
         return record;
     }
 

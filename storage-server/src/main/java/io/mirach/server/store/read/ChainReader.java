@@ -2,16 +2,14 @@ package io.mirach.server.store.read;
 
 import io.mirach.server.store.cache.CachedBlocks;
 import io.mirach.server.store.cache.RecordVersion;
-import io.mirach.server.store.direct.ReadBatch;
 import io.mirach.server.store.failure.DamagedBlockException;
 import io.mirach.server.store.failure.SegmentGoneException;
 import io.mirach.server.store.rocks.ColumnFamily;
 import io.mirach.server.store.segment.KeptSegments;
 import io.mirach.server.store.segment.LoggedStripes;
 import io.netty.buffer.ByteBufAllocator;
-import java.util.Optional;
 import java.util.function.LongConsumer;
-import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads runs of blocks, each block from the newest layer that has it, all at one moment and
@@ -51,24 +49,21 @@ public final class ChainReader {
         this.fromDisk = fromDisk;
     }
 
-    /** Never waits for a disk: empty if that is needed. */
-    public Optional<BlocksRead> fromMemory(BlockRun run, ByteBufAllocator allocator) {
+    /** Finds the blocks without waiting for a disk; null unless their places are in memory. */
+    public @Nullable PendingRead tryBegin(BlockRun run, ByteBufAllocator allocator) {
         BlockLookup lookup = new BlockLookup(run, version, extents, views, stripes);
-        return lookup.inMemory()
-                ? Optional.ofNullable(new PendingRead(lookup, cached, allocator).ifWhole())
-                : Optional.empty();
+        return lookup.inMemory() ? pending(lookup, allocator) : null;
     }
 
     /**
-     * Finds the blocks, and leaves the disk to a batch.
+     * Finds the blocks, also in RocksDB.
      *
-     * @return to be called once, after the batch has run; throws {@link SegmentGoneException} if
-     *     the read has to be repeated
-     * @throws DamagedBlockException here or there, if any of the blocks is not intact
+     * @throws DamagedBlockException if a block with a value of its own is not intact
      */
-    public Supplier<BlocksRead> begin(BlockRun run, ByteBufAllocator allocator, ReadBatch batch) {
+    public PendingRead begin(BlockRun run, ByteBufAllocator allocator) {
         BlockLookup lookup = new BlockLookup(run, version, extents, views, stripes);
-        if (!lookup.inMemory()) {
+        if (!lookup.withoutSnapshot(
+                key -> family.call("read", (db, handle) -> db.get(handle, key)))) {
             family.callWithSnapshot(
                     "read",
                     (db, handle, atSnapshot) -> {
@@ -76,19 +71,22 @@ public final class ChainReader {
                         return null;
                     });
         }
-        PendingRead read = new PendingRead(lookup, cached, allocator);
-        fromDisk.accept(read.missingBytes());
-        return read.from(segments, batch);
+        return pending(lookup, allocator);
     }
 
-    /** The same with a batch of its own, to the end. */
+    private PendingRead pending(BlockLookup lookup, ByteBufAllocator allocator) {
+        PendingRead read = new PendingRead(lookup, cached, segments, allocator);
+        fromDisk.accept(read.missingBytes());
+        return read;
+    }
+
+    /** Finds, fetches and verifies the blocks. */
     public BlocksRead read(BlockRun run, ByteBufAllocator allocator) {
         return SegmentGoneException.retried(
                 () -> {
-                    ReadBatch batch = new ReadBatch();
-                    Supplier<BlocksRead> read = begin(run, allocator, batch);
-                    batch.run();
-                    return read.get();
+                    PendingRead read = begin(run, allocator);
+                    read.fromDisk().fetch();
+                    return read.finish();
                 });
     }
 }

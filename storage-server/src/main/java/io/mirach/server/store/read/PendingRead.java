@@ -2,7 +2,6 @@ package io.mirach.server.store.read;
 
 import io.mirach.model.Block;
 import io.mirach.server.store.cache.CachedBlocks;
-import io.mirach.server.store.direct.ReadBatch;
 import io.mirach.server.store.failure.DamagedBlockException;
 import io.mirach.server.store.failure.SegmentGoneException;
 import io.mirach.server.store.format.BlockValue;
@@ -15,18 +14,22 @@ import io.netty.buffer.ByteBufAllocator;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Supplier;
 
 /**
- * A read whose blocks are found, and have come as far as they are in memory. Confined to one
- * thread.
+ * A read whose blocks are found, and have come as far as they are in memory. It ends with {@link
+ * #finish} or {@link #discard}. For one thread at a time.
  */
-final class PendingRead {
+public final class PendingRead {
     private final CachedBlocks cached;
     private final BlocksRead result;
     private final List<PlacedBlock> missing = new ArrayList<>();
+    private final PlacedRead fromDisk;
 
-    PendingRead(BlockLookup found, CachedBlocks cached, ByteBufAllocator allocator) {
+    PendingRead(
+            BlockLookup found,
+            CachedBlocks cached,
+            KeptSegments segments,
+            ByteBufAllocator allocator) {
         this.cached = cached;
         this.result = allocate(found, allocator);
         int k = 0;
@@ -45,6 +48,7 @@ final class PendingRead {
                 result.data().setBytes(index, value, BlockValue.HEADER_BYTES, Block.BYTES);
             }
         }
+        this.fromDisk = new PlacedRead(segments, missing, result.data());
     }
 
     private static BlocksRead allocate(BlockLookup found, ByteBufAllocator allocator) {
@@ -68,39 +72,32 @@ final class PendingRead {
         return (long) missing.size() * Block.BYTES;
     }
 
-    /** The blocks if none is missing; else null, and the read is given up. */
-    BlocksRead ifWhole() {
-        if (missing.isEmpty()) {
-            return result;
-        }
+    /** The blocks that were not in memory. */
+    public PlacedRead fromDisk() {
+        return fromDisk;
+    }
+
+    public void discard() {
         result.data().release();
-        return null;
     }
 
     /**
-     * Adds the missing blocks to a batch.
+     * Verifies the blocks. Reads those that have not arrived, and blocks only then.
      *
-     * @return to be called once, after the batch has run; throws {@link DamagedBlockException}, and
-     *     {@link SegmentGoneException} if the blocks have to be looked up again
+     * @throws DamagedBlockException if one is not intact
+     * @throws SegmentGoneException if they have to be looked up again
      */
-    Supplier<BlocksRead> from(KeptSegments segments, ReadBatch batch) {
-        PlacedRead placed = new PlacedRead(segments, missing, result.data(), batch);
-        return () -> {
-            try {
-                placed.finish();
-            } catch (RuntimeException e) {
-                result.data().release();
-                throw e;
-            }
-            for (PlacedBlock each : missing) {
-                cached.offer(
-                        each.layer().value(),
-                        each.block(),
-                        each.place(),
-                        result.data(),
-                        each.index());
-            }
-            return result;
-        };
+    public BlocksRead finish() {
+        try {
+            fromDisk.finish();
+        } catch (RuntimeException e) {
+            discard();
+            throw e;
+        }
+        for (PlacedBlock each : missing) {
+            cached.offer(
+                    each.layer().value(), each.block(), each.place(), result.data(), each.index());
+        }
+        return result;
     }
 }

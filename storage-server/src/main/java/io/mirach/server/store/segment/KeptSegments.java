@@ -3,7 +3,6 @@ package io.mirach.server.store.segment;
 import io.mirach.model.Block;
 import io.mirach.raft.LogSegment;
 import io.mirach.server.store.direct.DirectFile;
-import io.mirach.server.store.direct.ReadBatch;
 import io.mirach.server.store.failure.StoreException;
 import io.mirach.server.store.format.BlockValue;
 import io.mirach.server.store.format.LoggedBlock;
@@ -208,13 +207,14 @@ public final class KeptSegments {
         files.delete(family, copied.get(true), null, gone -> count.addAndGet(-gone));
     }
 
-    /** Adds to a batch what {@link #read} would read; null if it cannot. */
-    ReadBatch.Piece ask(
-            LoggedBlock first, int blockCount, ByteBuf into, int index, ReadBatch batch) {
-        DirectFile file = files.direct(family, first.segment());
-        return file == null
-                ? null
-                : batch.add(file, first.offset(), into.nioBuffer(index, blockCount * Block.BYTES));
+    /** See {@link SegmentFiles#direct}. */
+    DirectFile direct(long segment) {
+        return files.direct(family, segment);
+    }
+
+    /** See {@link SegmentFiles#directIfOpen}. */
+    DirectFile directIfOpen(long segment) {
+        return files.directIfOpen(family, segment);
     }
 
     /**

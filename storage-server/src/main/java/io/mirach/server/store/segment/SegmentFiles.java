@@ -27,6 +27,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -52,6 +53,7 @@ public final class SegmentFiles implements AutoCloseable {
     private final Set<Segment> leaving = ConcurrentHashMap.newKeySet();
     private final Queue<Opened> byAge = new ConcurrentLinkedQueue<>();
     private final DirectFiles directFiles = new DirectFiles();
+    private final AtomicLong drops = new AtomicLong();
 
     /**
      * @param maxOpen asked whenever a segment is opened
@@ -188,6 +190,11 @@ public final class SegmentFiles implements AutoCloseable {
         }
     }
 
+    /** The same, but null unless it is open already. Never blocks. */
+    DirectFile directIfOpen(String family, long segment) {
+        return (DirectFile) open.get(new Opened(new Segment(family, segment), true));
+    }
+
     /** Another thread may have opened it again already. */
     private void forgetClosed(Opened opened) {
         open.computeIfPresent(opened, (key, file) -> file.isOpen() ? file : null);
@@ -199,13 +206,16 @@ public final class SegmentFiles implements AutoCloseable {
         if (file != null) {
             return file;
         }
+        long dropsBefore = drops.get();
         try {
             file = open.computeIfAbsent(opened, this::openNew);
         } catch (UncheckedIOException e) {
             throw e.getCause();
         }
         Segment segment = opened.segment();
-        if (file != null && !exists(segment.family(), segment.number())) {
+        if (file != null
+                && drops.get() != dropsBefore
+                && !exists(segment.family(), segment.number())) {
             close(opened); // Its column family was dropped meanwhile.
             throw new NoSuchFileException(segment.toString());
         }
@@ -310,14 +320,16 @@ public final class SegmentFiles implements AutoCloseable {
      * @return where they are, for {@link #deleteFolder}
      */
     public Path drop(String family) throws IOException {
+        Path dropped = root.resolve(DROPPED + Scheduler.randomId());
+        if (Files.exists(root.resolve(family))) {
+            Files.move(root.resolve(family), dropped);
+        }
+        // In this order: a file that is just being opened is closed either here or by its opener.
+        drops.incrementAndGet();
         for (Opened opened : List.copyOf(open.keySet())) {
             if (opened.segment().family().equals(family)) {
                 close(opened);
             }
-        }
-        Path dropped = root.resolve(DROPPED + Scheduler.randomId());
-        if (Files.exists(root.resolve(family))) {
-            Files.move(root.resolve(family), dropped);
         }
         return dropped;
     }

@@ -3,6 +3,8 @@ package io.mirach.server.store.direct;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mirach.client.transport.EventLoops;
+import io.netty.channel.IoEventLoop;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -11,6 +13,9 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -123,5 +128,59 @@ class ReadBatchTest {
 
         assertThat(piece.isRead()).isFalse();
         assertThat(disk.open(dir.resolve("file-1"))).isNull();
+    }
+
+    @Test
+    void aReadInFlightDoesNotCountOnceItsFileIsClosed() {
+        List<CompletableFuture<Boolean>> reads = new ArrayList<>();
+        inLastTurn(
+                loop -> {
+                    reads.add(submit(files.get(0), loop));
+                    reads.add(submit(files.get(1), loop));
+                    files.get(0).close();
+                });
+        assertThat(reads).map(CompletableFuture::join).containsExactly(false, true);
+    }
+
+    @Test
+    void aDiskWhoseReadsDoNotEndLeavesRoomForAnother() {
+        files.add(new DirectFiles().open(dir.resolve("file-1")));
+        List<CompletableFuture<Boolean>> reads = new ArrayList<>();
+        inLastTurn(
+                loop -> {
+                    for (int i = 0;
+                            i < ReadQueue.LOOP_CELLS * ReadQueue.CELL_BYTES / ReadBatch.MAX_BYTES;
+                            i++) {
+                        reads.add(submit(files.get(0), loop));
+                    }
+                    assertThat(files.get(0).takesReadsOnLoop()).isFalse();
+                    var other = submit(files.get(3), loop);
+                    assertThat(other).as("left to the loop").isNotDone();
+                    reads.add(other);
+                });
+        assertThat(reads).map(CompletableFuture::join).containsOnly(true);
+        assertThat(files.get(0).takesReadsOnLoop()).isTrue();
+    }
+
+    /** Nothing is collected during the work, and the queue is closed with its reads in flight. */
+    private static void inLastTurn(Consumer<LoopQueue> work) {
+        try (EventLoops loops = EventLoops.start("reads", 1)) {
+            IoEventLoop loop = (IoEventLoop) loops.next();
+            loop.submit(
+                            () -> {
+                                try (LoopQueue queue = LoopQueue.open(loop)) {
+                                    work.accept(queue);
+                                }
+                            })
+                    .syncUninterruptibly();
+        }
+    }
+
+    private CompletableFuture<Boolean> submit(DirectFile file, LoopQueue loop) {
+        CompletableFuture<Boolean> isRead = new CompletableFuture<>();
+        ReadBatch.Piece piece = batch.add(file, 0, ByteBuffer.allocate(ReadBatch.MAX_BYTES));
+        batch.whenEnded(() -> isRead.complete(piece.isRead()));
+        batch.submit(loop);
+        return isRead.orTimeout(30, TimeUnit.SECONDS);
     }
 }
