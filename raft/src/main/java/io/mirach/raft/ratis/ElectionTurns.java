@@ -9,7 +9,8 @@ import java.util.OptionalLong;
  * Thread-safe.
  */
 final class ElectionTurns {
-    static final long TURN_NANOS = Duration.ofMillis(150).toNanos();
+    // Time for a pre-vote to arrive while dozens of groups elect.
+    static final long TURN_NANOS = Duration.ofMillis(300).toNanos();
     // Time for a candidate to win. Its vote takes several syncs, while other groups elect too.
     static final long ELECTION_NANOS = Duration.ofMillis(600).toNanos();
 
