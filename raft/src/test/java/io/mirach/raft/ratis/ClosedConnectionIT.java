@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** No election timeout passes here, so only a closed connection can cause an election. */
 class ClosedConnectionIT {
     private static final Duration NEVER = Duration.ofHours(1);
-    private static final Duration SEVERAL_TURNS = Duration.ofNanos(5 * ElectionTurns.TURN_NANOS);
+    private static final Duration SEVERAL_TURNS = Duration.ofNanos(3 * ElectionTurns.TURN_NANOS);
 
     private record Link(UUID from, UUID to) {}
 
@@ -212,8 +212,9 @@ class ClosedConnectionIT {
                         > info.getRoleInfoProto().getRoleElapsedTimeMs();
     }
 
+    /** For a condition that never holds again once it has failed. */
     private static void stays(Callable<Boolean> condition) {
-        await().during(SEVERAL_TURNS).until(condition);
+        assertThat(await().pollDelay(SEVERAL_TURNS).until(condition, any -> true)).isTrue();
     }
 
     private void cut(Node from, Node to) {

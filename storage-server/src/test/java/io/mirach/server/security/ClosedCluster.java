@@ -41,6 +41,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.Assertions;
 import org.assertj.core.api.ThrowableAssert;
+import org.junit.jupiter.api.function.Executable;
 
 /**
  * Nodes in this JVM, formed as the manual says, and an administrator. Confined to the test's
@@ -210,6 +211,21 @@ final class ClosedCluster implements AutoCloseable {
     void closeClients() {
         clients.forEach(MirachClient::close);
         clients.clear();
+    }
+
+    /** In the meta group; other groups may be returning to their preferred leaders. */
+    void assertNoElectionDuring(Executable step) throws Throwable {
+        long term = metaTerm();
+        step.execute();
+        assertThat(metaTerm()).as("the meta group's term").isPositive().isEqualTo(term);
+    }
+
+    private long metaTerm() {
+        return admin().placementGroups().stream()
+                .filter(group -> group.id() == 0)
+                .findAny()
+                .orElseThrow()
+                .term();
     }
 
     @Override

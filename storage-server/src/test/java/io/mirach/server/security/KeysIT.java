@@ -79,7 +79,7 @@ class KeysIT {
     private AttachedVolume volume;
 
     @Test
-    void aClusterOutlivesTheftRotationExpiryAndLoss() throws Exception {
+    void aClusterOutlivesTheftRotationExpiryAndLoss() throws Throwable {
         int syslogPort = LoopbackPorts.findFree(1);
         try (ClosedCluster started =
                 new ClosedCluster(
@@ -91,7 +91,7 @@ class KeysIT {
 
             Authority stolen = aStolenDataDirLetsNobodyIn();
             everyCertificateExpires(stolen);
-            theCaRotatesUnderLoad();
+            cluster.assertNoElectionDuring(this::theCaRotatesUnderLoad);
             aNodeThatLostItsStateDirStaysClosedUntilItJoinsAgain();
             aRevokedNodeJoinsAgainWithANewKey();
             aNodeJoinsWhileAnotherIsAway();
