@@ -35,8 +35,7 @@ final class ReadParts {
 
     /** Exactly the part's bytes; the caller owns the buffer, which may be read-only. */
     CompletableFuture<ByteBuf> read(Part part) {
-        return calls.call(new PendingRead(part))
-                .thenApply(reply -> assemble(part, ReadReplyCodec.decode(reply)));
+        return calls.call(new PendingRead(part));
     }
 
     private final class PendingRead implements VolumeCalls.Request {
@@ -79,52 +78,49 @@ final class ReadParts {
         }
 
         @Override
-        public void verify(ByteBuf body) {
-            ReadReply reply = ReadReplyCodec.decode(body.retainedDuplicate());
+        public ByteBuf decode(ByteBuf body) {
+            ReadReply reply = ReadReplyCodec.decode(body);
             try {
-                if (reply.blockCount() != blocks.blockCount()) {
-                    throw new MirachException(
-                            ErrorCode.MALFORMED,
-                            "asked for "
-                                    + blocks.blockCount()
-                                    + " blocks, was given "
-                                    + reply.blockCount());
-                }
-                ByteBuf data = reply.data();
-                int[] crcs = reply.crcs();
-                for (int i = 0; i < crcs.length; i++) {
-                    int index = data.readerIndex() + i * Block.BYTES;
-                    if (Checksum.of(data, index, Block.BYTES) != crcs[i]) {
-                        throw new MirachException(
-                                ErrorCode.CHECKSUM_MISMATCH,
-                                "a block read at "
-                                        + blocks
-                                        + " was damaged on its way from the node");
-                    }
-                }
+                verify(reply);
+                return assemble(part, reply);
             } finally {
                 reply.data().release();
             }
         }
+
+        private void verify(ReadReply reply) {
+            if (reply.blockCount() != blocks.blockCount()) {
+                throw new MirachException(
+                        ErrorCode.MALFORMED,
+                        "asked for "
+                                + blocks.blockCount()
+                                + " blocks, was given "
+                                + reply.blockCount());
+            }
+            ByteBuf data = reply.data();
+            int[] crcs = reply.crcs();
+            for (int i = 0; i < crcs.length; i++) {
+                int index = data.readerIndex() + i * Block.BYTES;
+                if (Checksum.of(data, index, Block.BYTES) != crcs[i]) {
+                    throw new MirachException(
+                            ErrorCode.CHECKSUM_MISMATCH,
+                            "a block read at " + blocks + " was damaged on its way from the node");
+                }
+            }
+        }
     }
 
+    /** Borrows the reply. */
     private ByteBuf assemble(Part part, ReadReply reply) {
         ByteBuf data = reply.data();
         int skipBytes = (int) (part.offsetBytes() & (Block.BYTES - 1));
         int presentCount = reply.crcs().length;
         if (presentCount == reply.blockCount()) {
-            // Shares the received buffer, and releases it.
-            return data.slice(data.readerIndex() + skipBytes, part.lengthBytes());
+            return data.slice(data.readerIndex() + skipBytes, part.lengthBytes()).retain();
         }
-        if (presentCount == 0) {
-            data.release();
-            return ZeroBytes.of(part.lengthBytes());
-        }
-        try {
-            return filled(reply, skipBytes, part.lengthBytes());
-        } finally {
-            data.release();
-        }
+        return presentCount == 0
+                ? ZeroBytes.of(part.lengthBytes())
+                : filled(reply, skipBytes, part.lengthBytes());
     }
 
     /** Blocks and holes mixed: a copy, since holes have no bytes to share. */

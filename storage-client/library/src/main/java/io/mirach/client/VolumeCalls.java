@@ -38,10 +38,12 @@ final class VolumeCalls {
         PlacementGroupId placementGroup();
 
         /**
-         * Looks at an answer, whose body it borrows. Throws CHECKSUM_MISMATCH if it was damaged on
-         * its way.
+         * Turns a reply's body into the call's result. Takes ownership, also if it throws. After
+         * CHECKSUM_MISMATCH the request is sent again.
          */
-        default void verify(ByteBuf reply) {}
+        default ByteBuf decode(ByteBuf reply) {
+            return reply;
+        }
     }
 
     private final VolumeLife life;
@@ -136,15 +138,19 @@ final class VolumeCalls {
         }
 
         private void accept(ClusterImage used, ByteBuf reply) {
+            ByteBuf decoded;
             try {
-                request.verify(reply);
+                decoded = request.decode(reply);
             } catch (MirachException e) {
-                reply.release();
                 refused(used, e);
                 return;
+            } catch (RuntimeException | OutOfMemoryError e) {
+                // Nobody watches the stage that runs this, so the request would never end.
+                result.completeExceptionally(e);
+                return;
             }
-            if (!result.complete(reply)) {
-                reply.release();
+            if (!result.complete(decoded)) {
+                decoded.release();
             }
         }
 

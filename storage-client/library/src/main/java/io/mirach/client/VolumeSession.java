@@ -408,18 +408,13 @@ class VolumeSession implements VolumeIo {
         if (requestTimeout.isZero()) {
             return;
         }
-        MirachException late =
-                new MirachException(
-                        ErrorCode.TIMEOUT,
-                        "volume "
-                                + name()
-                                + " did not answer within "
-                                + requestTimeout.toMillis()
-                                + " ms");
         Runnable giveUp =
                 () -> {
                     beforeGivingUp.run();
-                    operation.fail(late);
+                    String detail =
+                            "volume %s did not answer within %s ms"
+                                    .formatted(name(), requestTimeout.toMillis());
+                    operation.fail(new MirachException(ErrorCode.TIMEOUT, detail));
                 };
         try {
             var timeout =

@@ -70,6 +70,13 @@ public final class Body {
         }
     }
 
+    /** As above, for the data path: {@code value} is formatted only on failure. */
+    public static void require(boolean holds, String format, long value) {
+        if (!holds) {
+            throw new MirachException(ErrorCode.MALFORMED, format.formatted(value));
+        }
+    }
+
     /** Fails with MALFORMED unless exactly {@code bytes} are left. */
     public static void requireLeft(ByteBuf body, long bytes) {
         if (body.readableBytes() != bytes) {

@@ -54,7 +54,8 @@ public final class ReadReplyCodec {
         int blockCount = in.readInt();
         Body.require(
                 blockCount > 0 && blockCount <= ReadRequest.MAX_BLOCKS,
-                "reply of " + blockCount + " blocks");
+                "reply of %s blocks",
+                blockCount);
         long[] present = new long[(blockCount + Long.SIZE - 1) / Long.SIZE];
         int presentCount = 0;
         for (int i = 0; i < present.length; i++) {

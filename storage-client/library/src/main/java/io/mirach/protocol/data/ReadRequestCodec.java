@@ -69,13 +69,15 @@ public final class ReadRequestCodec {
         long firstBlock = in.readLong();
         int blockCount = in.readInt();
         int flags = in.readUnsignedByte();
-        Body.require((flags & ~FLAG_STRICT) == 0, "read with flags " + flags);
+        Body.require((flags & ~FLAG_STRICT) == 0, "read with flags %s", flags);
         Body.require(
                 blockCount > 0 && blockCount <= ReadRequest.MAX_BLOCKS,
-                "read of " + blockCount + " blocks");
+                "read of %s blocks",
+                blockCount);
         Body.require(
                 firstBlock >= 0 && firstBlock <= Volume.MAX_SIZE_BYTES / Block.BYTES - blockCount,
-                "read at block " + firstBlock);
+                "read at block %s",
+                firstBlock);
         return new ReadRequest(
                 group, volume, epoch, layer, firstBlock, blockCount, (flags & FLAG_STRICT) != 0);
     }

@@ -66,13 +66,15 @@ public final class WriteRequestCodec {
         long offsetBytes = in.readLong();
         int flags = in.readUnsignedByte();
         int lengthBytes = in.readInt();
-        Body.require((flags & ~FLAGS) == 0, "write with flags " + flags);
+        Body.require((flags & ~FLAGS) == 0, "write with flags %s", flags);
         Body.require(
                 lengthBytes > 0 && lengthBytes <= WriteRequest.MAX_BYTES,
-                "write of " + lengthBytes + " bytes");
+                "write of %s bytes",
+                lengthBytes);
         Body.require(
                 offsetBytes >= 0 && offsetBytes <= Volume.MAX_SIZE_BYTES - lengthBytes,
-                "write at offset " + offsetBytes);
+                "write at offset %s",
+                offsetBytes);
         int count = blocksTouched(offsetBytes, lengthBytes);
         Body.requireLeft(in, (long) count * Integer.BYTES + lengthBytes);
         int[] crcs = new int[count];

@@ -44,10 +44,12 @@ public final class ZeroRequestCodec {
         int lengthBytes = in.readInt();
         Body.require(
                 lengthBytes > 0 && lengthBytes <= MAX_LENGTH_BYTES,
-                "zeroing of " + lengthBytes + " bytes");
+                "zeroing of %s bytes",
+                lengthBytes);
         Body.require(
                 offsetBytes >= 0 && offsetBytes <= Volume.MAX_SIZE_BYTES - lengthBytes,
-                "zeroing at offset " + offsetBytes);
+                "zeroing at offset %s",
+                offsetBytes);
         return new ZeroRequest(group, identity, offsetBytes, lengthBytes);
     }
 }
