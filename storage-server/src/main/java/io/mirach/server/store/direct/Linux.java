@@ -21,6 +21,7 @@ final class Linux {
     private static final int O_DIRECT = IS_ARM ? 0x10000 : 0x4000;
     private static final int O_NOATIME = 0x40000;
     private static final int O_WRONLY = 1;
+    private static final int MADV_HUGEPAGE = 14;
     private static final long AT_FDCWD = -100;
     private static final long AT_SYMLINK_NOFOLLOW = 0x100;
     private static final int STATX_BLOCKS = 0x400;
@@ -59,6 +60,8 @@ final class Linux {
 
     private static native int eventfd(int count, int flags);
 
+    private static native int madvise(long address, long bytes, int advice);
+
     static native int close(int descriptor);
 
     private static native long syscall(long number, long a, long b, long c, long d, long e);
@@ -95,6 +98,11 @@ final class Linux {
         long result = orError(syscall(FALLOCATE, descriptor, mode, offsetBytes, bytes, 0));
         close(descriptor);
         return result;
+    }
+
+    /** If it is refused, the pages stay small. */
+    static void adviseHugePages(long address, long bytes) {
+        madvise(address, bytes, MADV_HUGEPAGE);
     }
 
     static int openEventCounter() {

@@ -1,6 +1,5 @@
 package io.mirach.server.store.direct;
 
-import com.sun.jna.Native;
 import com.sun.jna.Pointer;
 import io.mirach.server.store.direct.ReadBatch.Span;
 import java.nio.ByteBuffer;
@@ -72,11 +71,7 @@ final class ReadQueue {
         this.events = requests + cells * REQUEST_BYTES;
         this.timeout = events + cells * EVENT_BYTES;
         int end = timeout + TIME_BYTES;
-        long allocated = Native.malloc((long) end + CELL_BYTES);
-        if (allocated == 0) {
-            throw new OutOfMemoryError("no native memory for disk reads");
-        }
-        this.address = (allocated + CELL_BYTES) & -CELL_BYTES;
+        this.address = HugePages.allocate(end);
         Pointer memory = new Pointer(address);
         memory.setMemory(requests, end - requests, (byte) 0);
         this.bytes = memory.getByteBuffer(0, end).order(ByteOrder.nativeOrder());
