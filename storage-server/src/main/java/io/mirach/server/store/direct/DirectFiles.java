@@ -12,12 +12,13 @@ public final class DirectFiles {
     static final int SMALLEST_SECTOR_BYTES = 512;
     static final int LARGEST_SECTOR_BYTES = 4096;
     private static final int REFUSED = 0;
-    // Linux waits when a device's queue is full, even with RWF_NOWAIT. That of SATA holds so many.
-    private static final int MAX_CELLS_FOR_LOOPS = 64;
 
     /** What its reads hold of all {@link ReadQueue}s. */
     final AtomicInteger cellsInFlight = new AtomicInteger();
 
+    final AtomicInteger readsInFlight = new AtomicInteger();
+
+    private volatile int queueSize; // 0 until a file was opened.
     private volatile boolean knowsNoWait = true;
     private volatile int sectorBytes = ReadQueue.IS_AVAILABLE ? SMALLEST_SECTOR_BYTES : REFUSED;
 
@@ -29,6 +30,9 @@ public final class DirectFiles {
         int descriptor = Linux.openDirect(path.toString());
         if (descriptor == -Linux.EINVAL) {
             sectorBytes = REFUSED;
+        }
+        if (descriptor >= 0 && queueSize == 0) {
+            queueSize = Math.max(1, DeviceQueue.sizeFor(path));
         }
         return descriptor < 0 ? null : new DirectFile(this, descriptor);
     }
@@ -46,7 +50,10 @@ public final class DirectFiles {
     }
 
     boolean takesReadsOnLoop() {
-        return knowsNoWait && cellsInFlight.get() < MAX_CELLS_FOR_LOOPS;
+        // Linux waits when the queue is full, even with RWF_NOWAIT. Writes need room there too.
+        return knowsNoWait
+                && readsInFlight.get() < queueSize * 3 / 4
+                && cellsInFlight.get() < ReadQueue.LOOP_CELLS / 2;
     }
 
     /** Its file system lacks {@code RWF_NOWAIT}. */

@@ -190,6 +190,7 @@ final class ReadQueue {
         }
         usedCells.set(cell, cell + count);
         disk.cellsInFlight.addAndGet(count);
+        disk.readsInFlight.incrementAndGet();
         reads[cell] = span;
         inFlight++;
         int request = request(cell);
@@ -243,6 +244,7 @@ final class ReadQueue {
             reads[cell] = null;
             usedCells.clear(cell, cell + cellsOf(span));
             span.file().disk.cellsInFlight.addAndGet(-cellsOf(span));
+            span.file().disk.readsInFlight.decrementAndGet();
             inFlight--;
         }
         span.end();
