@@ -10,6 +10,7 @@ import io.mirach.model.Block;
 import io.mirach.model.Epoch;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.data.ReadReply;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
@@ -123,6 +124,31 @@ class ReadsOnLoopTest {
         }
         sync();
         assertThat(failure(onLoop(() -> read(5, 1)))).isEqualTo(ErrorCode.DAMAGED_BLOCK);
+    }
+
+    @Test
+    void readsThatDoNotEndAreLimitedByWhatTheyAskFor() throws IOException {
+        openTheFile();
+        var reads =
+                onLoop(
+                        () -> {
+                            var same = Stream.generate(() -> read(0, BLOCKS)).limit(100).toList();
+                            // Nothing ends on this loop meanwhile, as if the disk hung.
+                            await(CompletableFuture.anyOf(same.toArray(CompletableFuture[]::new)));
+                            return same;
+                        });
+        reads.forEach(read -> assertBlocks(read, 0, BLOCKS));
+    }
+
+    @Test
+    void aReadThatOutlastsItsDataDirOpensNoFile() {
+        var target =
+                new ReadTarget(Commands.VOLUME, Optional.of(Commands.EPOCH), Commands.HEAD, false);
+        var work = new DataRead(target, 5, 1, ByteBufAllocator.DEFAULT);
+        DataRead.Begun begun = work.begin(served.replica.machine);
+        served.replica.close();
+        assertThat(begun.blocks().fromDisk().fetch()).isZero();
+        assertThat(work.finish(served.replica.machine, begun)).isEmpty();
     }
 
     private void openTheFile() throws IOException {

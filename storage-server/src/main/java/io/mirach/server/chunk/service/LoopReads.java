@@ -24,6 +24,8 @@ final class LoopReads {
     // A thread looks its reads up one after the other, and may wait for the disk each time.
     private static final int MAX_READS = 8;
     private static final int MAX_BLOCKS = 64;
+    // Reads at a disk that hangs hold the node's memory for requests, and cannot be refused.
+    private static final int MAX_BLOCKS_AT_DISK = 1024;
 
     private static final FastThreadLocal<Optional<LoopReads>> CURRENT =
             new FastThreadLocal<>() {
@@ -100,7 +102,11 @@ final class LoopReads {
                 () -> {
                     ReadBatch batch = new ReadBatch();
                     reads.forEach(read -> read.join(batch));
-                    batch.submit(queue);
+                    if (readers.loopBlocks.get() <= MAX_BLOCKS_AT_DISK) {
+                        batch.submit(queue);
+                    } else {
+                        batch.run();
+                    }
                 },
                 refusal -> reads.forEach(read -> read.fail(refusal)));
     }

@@ -49,6 +49,9 @@ final class ReaderThreads implements AutoCloseable {
         }
     }
 
+    /** Blocks asked for by the unanswered reads that these threads took from event loops. */
+    final AtomicInteger loopBlocks = new AtomicInteger();
+
     private final int maxQueued;
     private final Executor later;
     private final AtomicBoolean watching = new AtomicBoolean();

@@ -63,7 +63,10 @@ final class ServedRead {
     }
 
     /** Joins the batch of a reader thread. Blocks. */
+    @SuppressWarnings("FutureReturnValueIgnored") // Counting does not fail.
     void join(ReadBatch batch) {
+        readers().loopBlocks.addAndGet(blockCount());
+        answer.whenComplete((reply, failure) -> readers().loopBlocks.addAndGet(-blockCount()));
         try {
             if (begun == null) {
                 begun = groups.read(group, () -> work.begin(group.machine()));

@@ -54,6 +54,7 @@ public final class SegmentFiles implements AutoCloseable {
     private final Queue<Opened> byAge = new ConcurrentLinkedQueue<>();
     private final DirectFiles directFiles = new DirectFiles();
     private final AtomicLong drops = new AtomicLong();
+    private volatile boolean closed;
 
     /**
      * @param maxOpen asked whenever a segment is opened
@@ -214,9 +215,10 @@ public final class SegmentFiles implements AutoCloseable {
         }
         Segment segment = opened.segment();
         if (file != null
-                && drops.get() != dropsBefore
-                && !exists(segment.family(), segment.number())) {
-            close(opened); // Its column family was dropped meanwhile.
+                && (closed
+                        || (drops.get() != dropsBefore
+                                && !exists(segment.family(), segment.number())))) {
+            close(opened); // Its data dir was closed, or its column family dropped, meanwhile.
             throw new NoSuchFileException(segment.toString());
         }
         closeEldest();
@@ -352,6 +354,7 @@ public final class SegmentFiles implements AutoCloseable {
 
     @Override
     public void close() {
+        closed = true;
         for (Opened opened : List.copyOf(open.keySet())) {
             try {
                 close(opened);
