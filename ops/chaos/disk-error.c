@@ -50,7 +50,12 @@ static int order(char *text, size_t size) {
     return 1;
 }
 
+static __thread int is_slowed;
+
 static void slow_down(long milliseconds) {
+    if (is_slowed) {
+        return;
+    }
     struct timespec time = {milliseconds / 1000, milliseconds % 1000 * 1000000};
     nanosleep(&time, NULL);
 }
@@ -145,7 +150,10 @@ WRAP('s', int, fsync, (int fd), (fd), HERE, 0)
 WRAP('s', int, fdatasync, (int fd), (fd), HERE, 0)
 WRAP('s', int, sync_file_range, (int fd, off64_t at, off64_t n, unsigned int how), (fd, at, n, how), at, n)
 
-/* Of a batch of reads, the kernel gets those before the first that is to fail. */
+/*
+ * Of a batch, the kernel gets the requests before the first that is to fail. They run side by side, so only
+ * the first is slowed down.
+ */
 long syscall(long number, ...) {
     static long (*real)(long, ...);
     if (real == NULL) {
@@ -160,7 +168,12 @@ long syscall(long number, ...) {
     va_end(given);
     for (long i = 0; number == SYS_io_submit && i < a[1]; i++) {
         const struct iocb *request = ((struct iocb **)a[2])[i];
-        if (fails((int)request->aio_fildes, 'r', request->aio_offset, request->aio_nbytes)) {
+        int code = request->aio_lio_opcode;
+        char operation = code == IOCB_CMD_PREAD ? 'r' : code == IOCB_CMD_PWRITE ? 'w' : 's';
+        is_slowed = i > 0;
+        int failing = fails((int)request->aio_fildes, operation, request->aio_offset, request->aio_nbytes);
+        is_slowed = 0;
+        if (failing) {
             if (i == 0) {
                 return -1;
             }

@@ -14,7 +14,8 @@ public final class RaftMemory {
     public static final RaftMemory OF_PROCESS =
             new RaftMemory(Runtime.getRuntime().maxMemory(), PlatformDependent.maxDirectMemory());
 
-    // The write buffer of a log, and what the few larger ones take on top.
+    // The write buffer of a log, and what the few larger ones take on top. They count as direct
+    // memory here, though the JVM does not see them.
     private static final long LOG_BUFFER_BYTES = 1280 << 10;
     private static final long LARGE_BUFFERS_BYTES = 24 << 20;
     private static final long MIN_REQUEST_BYTES = 32 << 20;

@@ -160,9 +160,11 @@ class ArchitectureTest {
                     .dependOnClassesThat(resideInAPackage("org.bouncycastle.."));
 
     @ArchTest
-    static final ArchRule jnaOnlyReads =
+    static final ArchRule jnaOnlyForDisks =
             noClasses()
                     .that(not(resideInAPackage("io.mirach.server.store.direct")))
+                    .and()
+                    .haveNameNotMatching("io\\.mirach\\.raft\\.(Linux|HugePages)")
                     .should()
                     .dependOnClassesThat(resideInAPackage("com.sun.jna.."));
 

@@ -40,7 +40,6 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
     private static final Logger LOG = LoggerFactory.getLogger(PeerAppender.class);
 
     private static final long NOTICE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
-    private static final long LATE_PROGRESS_MILLIS = 20;
     private static final long MAX_TICK_MILLIS = 250;
     private static final long MIN_TICK_MILLIS = 5;
 
@@ -65,7 +64,6 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
     private final EntryReader reader;
     private final ErrorPauses pauses = new ErrorPauses();
     private final ToldCommits commits = new ToldCommits();
-    private boolean progressDue;
     private boolean noticeInFlight;
     private boolean noticed;
     private long noticedNanos;
@@ -291,7 +289,7 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
         if (made == null) {
             return false;
         }
-        AppendEntriesRequestProto request = commits.trim(made);
+        AppendEntriesRequestProto request = commits.trim(made, link.windowBytes());
         callId++;
         Sent sent = window.add(request);
         if (!sent.heartbeat()) {
@@ -390,26 +388,10 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
         }
     }
 
-    /**
-     * Commits what this follower was the last to be needed for. Whoever waits for this very
-     * follower, to make it a leader or a member, hears of it a little later.
-     */
+    /** Commits what this follower was the last to be needed for. */
     private void progress(long matchIndex) {
-        boolean looked =
-                matchIndex <= getRaftLog().getLastCommittedIndex()
-                        || !getLeaderState().isFollowerBootstrapping(getFollower())
-                                && Commits.advance(getServer(), getLeaderState());
-        if (!looked) {
-            getLeaderState().onFollowerSuccessAppendEntries(getFollower());
-        } else if (!progressDue) {
-            progressDue = true;
-            link.loop().schedule(this::tellProgress, LATE_PROGRESS_MILLIS, TimeUnit.MILLISECONDS);
-        }
-    }
-
-    private void tellProgress() {
-        progressDue = false;
-        if (isRunning()) {
+        if (getLeaderState().isFollowerBootstrapping(getFollower())
+                || !Commits.advance(getServer(), getLeaderState(), matchIndex)) {
             getLeaderState().onFollowerSuccessAppendEntries(getFollower());
         }
     }

@@ -10,12 +10,14 @@ import org.apache.ratis.server.leader.FollowerInfo;
  * and a little later it applies several at once. Not thread-safe.
  */
 final class ToldCommits {
-    private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long INTERVAL_BYTES = 1 << 20;
     // A follower that keeps up may be so far behind the quorum.
     private static final int RECENT_ENTRIES = 16;
 
     private long toldNanos = System.nanoTime() - INTERVAL_NANOS;
     private long told;
+    private long bytesSince;
     private volatile long urgent;
     private long urgentTold;
 
@@ -53,10 +55,18 @@ final class ToldCommits {
     /**
      * Leaves out what the follower needs not know. Only one far behind hears how far the others
      * are.
+     *
+     * @param windowBytes the follower's share of the memory for entries
      */
-    AppendEntriesRequestProto trim(AppendEntriesRequestProto request) {
+    AppendEntriesRequestProto trim(AppendEntriesRequestProto request, long windowBytes) {
         long now = System.nanoTime();
-        if (request.getEntriesCount() == 0 || now - toldNanos >= INTERVAL_NANOS) {
+        for (int i = 0; i < request.getEntriesCount(); i++) {
+            bytesSince += request.getEntries(i).getSerializedSize();
+        }
+        if (request.getEntriesCount() == 0
+                || now - toldNanos >= INTERVAL_NANOS
+                || bytesSince >= Math.min(INTERVAL_BYTES, windowBytes / 4)) {
+            bytesSince = 0;
             toldNanos = now;
             told = request.getLeaderCommit();
         }

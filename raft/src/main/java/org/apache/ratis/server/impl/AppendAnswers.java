@@ -6,6 +6,7 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.segmented.LogWriter;
 
 /**
  * Spares a follower a thread between the sync of its log and its answer. Ratis 3.3.0 hands what is
@@ -13,7 +14,6 @@ import org.apache.ratis.server.RaftServer;
  * because the pool is open to nobody else.
  */
 public final class AppendAnswers {
-    private static final String LOG_THREAD = "-SegmentedRaftLogWorker";
 
     private AppendAnswers() {}
 
@@ -40,6 +40,6 @@ public final class AppendAnswers {
 
     /** Whether the current thread has synced the log, or received what needs no sync. */
     private static boolean isAnswering(EventLoop loop) {
-        return loop.inEventLoop() || Thread.currentThread().getName().endsWith(LOG_THREAD);
+        return loop.inEventLoop() || LogWriter.isCurrentThread();
     }
 }

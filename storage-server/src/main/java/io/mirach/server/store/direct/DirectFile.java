@@ -1,5 +1,6 @@
 package io.mirach.server.store.direct;
 
+import io.mirach.raft.Linux;
 import java.nio.channels.Channel;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;

@@ -1,5 +1,6 @@
 package io.mirach.server.store.direct;
 
+import io.mirach.raft.Linux;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;

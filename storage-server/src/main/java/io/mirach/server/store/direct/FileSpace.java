@@ -1,5 +1,6 @@
 package io.mirach.server.store.direct;
 
+import io.mirach.raft.Linux;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;

@@ -1,6 +1,7 @@
 package io.mirach.server.store.direct;
 
 import io.mirach.protocol.scheduler.Scheduler;
+import io.mirach.raft.Linux;
 import io.netty.channel.IoEvent;
 import io.netty.channel.IoEventLoop;
 import io.netty.channel.IoRegistration;

@@ -1,5 +1,6 @@
 package io.mirach.server.store.direct;
 
+import io.mirach.raft.Linux;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;

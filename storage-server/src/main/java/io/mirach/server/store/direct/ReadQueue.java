@@ -1,6 +1,8 @@
 package io.mirach.server.store.direct;
 
 import com.sun.jna.Pointer;
+import io.mirach.raft.HugePages;
+import io.mirach.raft.Linux;
 import io.mirach.server.store.direct.ReadBatch.Span;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

@@ -1,13 +1,16 @@
 package org.apache.ratis.server.raftlog.segmented;
 
 import io.mirach.raft.DurableFiles;
+import io.mirach.raft.Linux;
 import io.mirach.raft.ratis.disk.AbandonedLogs;
 import io.mirach.raft.ratis.disk.RecycledSegments;
 import io.mirach.raft.ratis.disk.SectorSums;
 import io.mirach.raft.ratis.disk.UncachedWrites;
+import io.mirach.raft.ratis.disk.WriteQueue;
 import java.io.Closeable;
 import java.io.File;
 import java.io.IOException;
+import java.lang.reflect.Field;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.StandardOpenOption;
@@ -30,6 +33,8 @@ import org.apache.ratis.util.function.CheckedConsumer;
 class BufferedWriteChannel implements Closeable {
     // Of zeroes, which are also written to the disk if a sync comes before what replaces them.
     private static final long LARGE_BYTES = 64 << 10;
+    // What a log adds to a round at most, since the other logs wait for it.
+    private static final int ROUND_BYTES = 256 << 10;
     private static final int PAGE_BYTES = DurableFiles.PAGE_BYTES;
     private static final byte[] ZEROES = new byte[PAGE_BYTES];
 
@@ -48,6 +53,10 @@ class BufferedWriteChannel implements Closeable {
     private long size;
     // At the beginning of the buffer: what is in the file already, and is written once more.
     private int repeatedBytes;
+    // Of the write under way, without the zeroes that fill its last page.
+    private int filledBytes;
+    // For rounds; negative until the first.
+    private int descriptor = -1;
 
     private BufferedWriteChannel(
             File file,
@@ -89,6 +98,17 @@ class BufferedWriteChannel implements Closeable {
         Optional<FileChannel> uncached =
                 append ? Optional.empty() : UncachedWrites.open(file.toPath(), sums);
         return new BufferedWriteChannel(file, channel, uncached, buffer, recycled, sums);
+    }
+
+    /** That of Ratis's stream, which shows it to nobody. */
+    static BufferedWriteChannel of(SegmentedRaftLogOutputStream stream) {
+        try {
+            Field field = SegmentedRaftLogOutputStream.class.getDeclaredField("out");
+            field.setAccessible(true);
+            return (BufferedWriteChannel) field.get(stream);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("not the Ratis that this was written for", e);
+        }
     }
 
     /** Has the file made longer, if what is about to be written is small and does not fit in. */
@@ -140,9 +160,42 @@ class BufferedWriteChannel implements Closeable {
     }
 
     private void writeBuffered() throws IOException {
-        if (unwrittenBytes() == 0) {
-            return;
+        if (unwrittenBytes() > 0) {
+            beginWrite();
+            endWrite();
         }
+    }
+
+    /**
+     * Whether so many more bytes can go into a round of the {@link LogWriter}: they only overwrite.
+     */
+    boolean fitsInRound(long bytes) {
+        long total = unwrittenBytes() + bytes;
+        if (uncached.isEmpty()
+                || total > ROUND_BYTES
+                || position + total > size
+                || bytes > buffer.remaining() - PAGE_BYTES) {
+            return false;
+        }
+        if (descriptor < 0) {
+            descriptor = Linux.openDirectForWriting(file.getPath());
+        }
+        return descriptor >= 0;
+    }
+
+    /** The first half of a {@link #flush}. Nothing else may be called until {@link #endFlush}. */
+    WriteQueue.Write beginFlush() throws IOException {
+        beginWrite();
+        return new WriteQueue.Write(descriptor, buffer, position - repeatedBytes);
+    }
+
+    void endFlush(WriteQueue.Write write) throws IOException {
+        synced = write.isSynced();
+        endWrite();
+        flush();
+    }
+
+    private void beginWrite() throws IOException {
         begin();
         synced = false;
         long end = position + unwrittenBytes();
@@ -152,20 +205,24 @@ class BufferedWriteChannel implements Closeable {
         if (recycled && end > size) {
             throw new IOException(file + " has no room for an entry that ends at " + end);
         }
-        int filled = buffer.position();
+        filledBytes = buffer.position();
         if (recycled || uncached.isPresent()) {
             buffer.put(ZEROES, 0, Math.floorMod(-end, PAGE_BYTES));
         }
         buffer.flip();
+    }
+
+    private void endWrite() throws IOException {
+        long start = position - repeatedBytes;
         while (buffer.hasRemaining()) {
-            uncached.orElse(channel).write(buffer, end - filled + buffer.position());
+            uncached.orElse(channel).write(buffer, start + buffer.position());
         }
-        repeatedBytes = uncached.isPresent() ? filled % PAGE_BYTES : 0;
+        repeatedBytes = uncached.isPresent() ? filledBytes % PAGE_BYTES : 0;
         buffer.clear()
-                .put(0, buffer, filled - repeatedBytes, repeatedBytes)
+                .put(0, buffer, filledBytes - repeatedBytes, repeatedBytes)
                 .position(repeatedBytes);
-        position = end;
-        size = Math.max(size, end);
+        position = start + filledBytes;
+        size = Math.max(size, position);
         uncertain = false;
     }
 
@@ -198,6 +255,7 @@ class BufferedWriteChannel implements Closeable {
      */
     @Override
     public void close() throws IOException {
+        closeDescriptor();
         if (channel.isOpen()) {
             try (channel;
                     FileChannel unused = uncached.orElse(null)) {
@@ -211,6 +269,16 @@ class BufferedWriteChannel implements Closeable {
                     sums.write(channel);
                 }
             }
+        }
+    }
+
+    /**
+     * Only once, also if a helper that hung closes the file too: the number is soon another file's.
+     */
+    private synchronized void closeDescriptor() {
+        if (descriptor >= 0) {
+            Linux.close(descriptor);
+            descriptor = -1;
         }
     }
 

@@ -1,8 +1,11 @@
 package org.apache.ratis.server.raftlog.segmented;
 
 import io.mirach.raft.DurableFiles;
+import io.mirach.raft.HugePages;
+import io.mirach.raft.ratis.disk.WriteQueue;
 import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,12 +14,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.metrics.Timekeeper;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.RaftGroupMemberId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.server.impl.Commits;
 import org.apache.ratis.server.metrics.SegmentedRaftLogMetrics;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.RaftLogIOException;
@@ -26,7 +31,6 @@ import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogCache.Truncatio
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.StateMachine;
 import org.apache.ratis.statemachine.TransactionContext;
-import org.apache.ratis.thirdparty.io.netty.util.internal.PlatformDependent;
 import org.apache.ratis.util.DataBlockingQueue;
 import org.apache.ratis.util.IOUtils;
 import org.apache.ratis.util.Preconditions;
@@ -37,8 +41,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread that changes the files of one log. Replaces Ratis's class of this name, to guarantee
- * three things that it does not:
+ * The queue of changes to the files of one log, which the data dir's {@link LogWriter} runs.
+ * Replaces Ratis's class of this name, to guarantee three things that it does not:
  *
  * <ul>
  *   <li>Every entry up to the flush index is on disk, also while a truncation is queued. Only such
@@ -49,12 +53,12 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The signatures are Ratis's, which queues all tasks under the log's lock. Thread-safe.
  */
-class SegmentedRaftLogWorker {
+class SegmentedRaftLogWorker implements LogWriter.Log {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentedRaftLogWorker.class);
-    private static final long CLOSE_TIMEOUT_MS = 3_000;
 
     private final StateMachine stateMachine;
     private final @Nullable Runnable onFlush;
+    private final RaftServer.@Nullable Division server;
     private final RaftStorage storage;
     private final Timekeeper syncTimer;
     private final long segmentBytes;
@@ -62,15 +66,18 @@ class SegmentedRaftLogWorker {
     private final int maxUnsyncedEntries;
     private final ByteBuffer buffer;
     private final DataBlockingQueue<Task> queue;
-    private final Thread thread;
-    private volatile boolean running = true;
+    private final RaftGroupMemberId member;
+    private final LogTurn turn;
+    private final AtomicBoolean closed = new AtomicBoolean();
     private volatile @Nullable SegmentedRaftLogOutputStream out;
 
     // The first index that each queued truncation removes. Guarded by this.
     private final Queue<Long> truncations = new ArrayDeque<>();
     private volatile long flushIndex = RaftLog.INVALID_LOG_INDEX; // Written under this.
 
-    // Confined to the thread.
+    // Confined to the thread that has the turn.
+    private @Nullable BufferedWriteChannel channel;
+    private Timekeeper.@Nullable Context syncing;
     private final List<Task> unsynced = new ArrayList<>();
     private long nextIndex;
     private @Nullable IOException failure;
@@ -79,28 +86,28 @@ class SegmentedRaftLogWorker {
             RaftGroupMemberId member,
             StateMachine stateMachine,
             @Nullable Runnable onFlush,
-            RaftServer.Division unusedServer,
+            RaftServer.@Nullable Division server,
             RaftStorage storage,
             RaftProperties properties,
             SegmentedRaftLogMetrics metrics) {
         this.stateMachine = stateMachine;
         this.onFlush = onFlush;
+        this.server = server;
         this.storage = storage;
         this.syncTimer = metrics.getSyncTimer();
         this.segmentBytes = RaftServerConfigKeys.Log.segmentSizeMax(properties).getSize();
         this.preallocatedBytes = RaftServerConfigKeys.Log.preallocatedSize(properties).getSize();
         this.maxUnsyncedEntries = RaftServerConfigKeys.Log.forceSyncNum(properties);
         this.buffer =
-                ByteBuffer.allocateDirect(
-                        RaftServerConfigKeys.Log.writeBufferSize(properties).getSizeInt());
+                HugePages.take(RaftServerConfigKeys.Log.writeBufferSize(properties).getSizeInt());
         this.queue =
                 new DataBlockingQueue<>(
                         member,
                         RaftServerConfigKeys.Log.queueByteLimit(properties),
                         RaftServerConfigKeys.Log.queueElementLimit(properties),
                         Task::getSerializedSize);
-        // AppendAnswers recognizes the thread by its name.
-        this.thread = new Thread(this::run, member + "-SegmentedRaftLogWorker");
+        this.member = member;
+        this.turn = new LogTurn(this, () -> !queue.isEmpty());
     }
 
     void start(long lastIndex, long unusedEvictIndex, @Nullable File openSegment)
@@ -110,23 +117,23 @@ class SegmentedRaftLogWorker {
         if (openSegment != null) {
             open(openSegment, true);
         }
-        thread.start();
+        turn.start(
+                LogWriter.join(
+                        storage.getStorageDir().getRoot().getAbsoluteFile().getParentFile(),
+                        member.getPeerId().toString()));
     }
 
     /** Drops the queued tasks. */
     void close() {
-        running = false;
-        queue.offer(new Change(RaftLog.INVALID_LOG_INDEX, () -> {})); // Wakes the thread.
-        try {
-            thread.join(CLOSE_TIMEOUT_MS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+        if (closed.getAndSet(true)) {
+            return;
         }
+        boolean isIdle = turn.close();
         IOUtils.cleanup(LOG, out);
-        if (thread.isAlive()) {
-            LOG.warn("{} still waits for its disk", thread.getName());
+        if (isIdle) {
+            HugePages.giveBack(buffer);
         } else {
-            PlatformDependent.freeDirectBuffer(buffer);
+            LOG.warn("The log of {} still waits for its disk", member);
         }
     }
 
@@ -255,8 +262,9 @@ class SegmentedRaftLogWorker {
     /** Waits while the queue is full, also if interrupted: the log has the change in memory. */
     private Task submit(Task task) {
         boolean interrupted = false;
-        boolean queued = false;
-        while (!queued && running) {
+        boolean queued = queue.offer(task);
+        while (!queued && turn.isOpen()) {
+            turn.hurry();
             try {
                 queued = queue.offer(task, TimeDuration.ONE_SECOND);
             } catch (InterruptedException e) {
@@ -266,38 +274,97 @@ class SegmentedRaftLogWorker {
         if (interrupted) {
             Thread.currentThread().interrupt();
         }
+        turn.request();
+        if (task instanceof Change) {
+            turn.hurry(); // Ratis may wait for it.
+        }
         return task;
     }
 
-    // ---- On the thread ----
+    // ---- In its turn ----
 
-    private void run() {
-        while (running) {
-            Task task = null;
-            try {
-                task = queue.poll(TimeDuration.ONE_MINUTE);
-                if (task == null) {
-                    continue;
-                }
-                if (failure == null) {
-                    task.execute();
-                } else {
-                    task.failed(failure);
-                }
-            } catch (Throwable t) {
-                fail(task, t);
+    @Override
+    public WriteQueue.@Nullable Write beginRound() {
+        if (!turn.begin(LogTurn.State.IN_ROUND)) {
+            return null;
+        }
+        try {
+            while (failure == null
+                    && channel != null
+                    && unsynced.size() < maxUnsyncedEntries
+                    && queue.peek() instanceof Write write
+                    && channel.fitsInRound(write.fileBytes())) {
+                queue.poll();
+                write.buffer();
             }
+            if (unsynced.isEmpty()) {
+                return null;
+            }
+            beginSync();
+            return channel.beginFlush();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
-    private void fail(@Nullable Task task, Throwable cause) {
+    @Override
+    public void endRound(WriteQueue.Write write) {
+        try {
+            channel.endFlush(write);
+            endSync();
+        } catch (Throwable t) {
+            failed(t);
+        } finally {
+            turn.end();
+        }
+    }
+
+    /** Runs the queued tasks up to the next sync. */
+    @Override
+    public void runAlone() {
+        try {
+            while (turn.begin(LogTurn.State.ALONE) && !queue.isEmpty()) {
+                Task task = queue.poll();
+                run(task);
+                if (task instanceof Write && unsynced.isEmpty()) {
+                    return;
+                }
+            }
+        } finally {
+            turn.end();
+        }
+    }
+
+    private void run(Task task) {
+        try {
+            if (failure == null) {
+                task.execute();
+                return;
+            }
+        } catch (Throwable t) {
+            failed(t);
+        }
+        task.failed(failure);
+    }
+
+    @Override
+    public void fail(Throwable cause) {
+        try {
+            failed(cause);
+            while (!queue.isEmpty()) {
+                queue.poll().failed(failure);
+            }
+        } finally {
+            turn.end();
+        }
+    }
+
+    private void failed(Throwable cause) {
         IOException failed = new RaftLogIOException("the log failed at entry " + nextIndex, cause);
         failure = failed;
-        if (running) {
+        stopTimer();
+        if (turn.isOpen()) {
             stateMachine.event().notifyLogFailed(cause, null);
-        }
-        if (task != null) {
-            task.failed(failed);
         }
         unsynced.forEach(write -> write.failed(failed));
         unsynced.clear();
@@ -307,25 +374,33 @@ class SegmentedRaftLogWorker {
         out =
                 new SegmentedRaftLogOutputStream(
                         file, append, segmentBytes, preallocatedBytes, buffer);
+        channel = BufferedWriteChannel.of(out);
     }
 
     private void closeFile() throws IOException {
         if (out != null) {
             out.close();
             out = null;
+            channel = null;
         }
     }
 
-    private void sync() throws IOException {
+    private void beginSync() {
         stateMachine.data().flush(nextIndex - 1).join();
-        Timekeeper.Context timed = syncTimer.time();
-        try {
-            out.flush();
-        } finally {
-            timed.stop();
+        syncing = syncTimer.time();
+    }
+
+    private void stopTimer() {
+        if (syncing != null) {
+            syncing.stop();
+            syncing = null;
         }
+    }
+
+    private void endSync() {
+        stopTimer();
         flushed(nextIndex - 1);
-        if (onFlush != null) {
+        if (onFlush != null && server != null && Commits.mayFollowSync(server)) {
             onFlush.run();
         }
         unsynced.forEach(Task::done);
@@ -340,14 +415,24 @@ class SegmentedRaftLogWorker {
             this.entry = entry;
         }
 
-        @Override
-        void execute() throws IOException {
+        long fileBytes() {
+            return LogSegment.getEntrySize(entry, LogSegment.Op.CHECK_SEGMENT_FILE_FULL);
+        }
+
+        void buffer() throws IOException {
+            unsynced.add(this);
             Preconditions.assertSame(nextIndex, entry.getIndex(), "the next index");
             out.write(entry);
             nextIndex++;
-            unsynced.add(this);
+        }
+
+        @Override
+        void execute() throws IOException {
+            buffer();
             if (unsynced.size() >= maxUnsyncedEntries || !(queue.peek() instanceof Write)) {
-                sync();
+                beginSync();
+                out.flush();
+                endSync();
             }
         }
 

@@ -1,7 +1,10 @@
-package io.mirach.server.store.direct;
+package io.mirach.raft;
 
 import com.sun.jna.Native;
 import com.sun.jna.Platform;
+import com.sun.jna.Pointer;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -9,11 +12,12 @@ import org.slf4j.LoggerFactory;
  * The system calls that Java lacks. Each returns a negated {@code errno} if it fails. Java's own
  * direct reads take whole pages, twice the bytes of a block in a log, and only one at a time.
  */
-final class Linux {
-    static final int EPERM = 1;
-    static final int EINTR = 4;
-    static final int EINVAL = 22;
-    static final int EOPNOTSUPP = 95;
+@NullMarked
+public final class Linux {
+    public static final int EPERM = 1;
+    public static final int EINTR = 4;
+    public static final int EINVAL = 22;
+    public static final int EOPNOTSUPP = 95;
 
     private static final Logger LOG = LoggerFactory.getLogger(Linux.class);
     private static final boolean IS_ARM = Platform.ARCH.equals("aarch64");
@@ -32,7 +36,7 @@ final class Linux {
     private static final long IO_SUBMIT = IS_ARM ? 2 : 209;
 
     /** If not, nothing here may be called. */
-    static final boolean IS_LOADED = load();
+    public static final boolean IS_LOADED = load();
 
     private Linux() {}
 
@@ -62,7 +66,9 @@ final class Linux {
 
     private static native int madvise(long address, long bytes, int advice);
 
-    static native int close(int descriptor);
+    private static native String strerror(int errno);
+
+    public static native int close(int descriptor);
 
     private static native long syscall(long number, long a, long b, long c, long d, long e);
 
@@ -76,13 +82,27 @@ final class Linux {
         return result < 0 ? -Native.getLastError() : result;
     }
 
-    static int openDirect(String path) {
+    public static int openDirect(String path) {
         // A new access time would make a read wait for the journal. Only the owner may refuse it.
         long result = orError(open(path, O_DIRECT | O_CLOEXEC | O_NOATIME));
         return (int) (result == -EPERM ? orError(open(path, O_DIRECT | O_CLOEXEC)) : result);
     }
 
-    static long allocatedBytes(String path) {
+    public static int openDirectForWriting(String path) {
+        return (int) orError(open(path, O_WRONLY | O_DIRECT | O_CLOEXEC));
+    }
+
+    /** As in the messages of Java's own I/O errors. */
+    public static String errorText(int errno) {
+        return strerror(errno);
+    }
+
+    /** Of a direct buffer's index 0. */
+    public static long address(ByteBuffer buffer) {
+        return Pointer.nativeValue(Native.getDirectBufferPointer(buffer));
+    }
+
+    public static long allocatedBytes(String path) {
         // A struct statx. Its seventh word counts units of 512 bytes.
         long[] status = new long[32];
         long result =
@@ -90,7 +110,7 @@ final class Linux {
         return result < 0 ? result : status[6] * 512;
     }
 
-    static long fallocate(String path, int mode, long offsetBytes, long bytes) {
+    public static long fallocate(String path, int mode, long offsetBytes, long bytes) {
         int descriptor = (int) orError(open(path, O_WRONLY | O_CLOEXEC));
         if (descriptor < 0) {
             return descriptor;
@@ -101,27 +121,27 @@ final class Linux {
     }
 
     /** If it is refused, the pages stay small. */
-    static void adviseHugePages(long address, long bytes) {
+    public static void adviseHugePages(long address, long bytes) {
         madvise(address, bytes, MADV_HUGEPAGE);
     }
 
-    static int openEventCounter() {
+    public static int openEventCounter() {
         return (int) orError(eventfd(0, O_CLOEXEC));
     }
 
     /** Returns the context. */
-    static long ioSetup(int requests) {
+    public static long ioSetup(int requests) {
         long[] context = new long[1];
         long result = orError(syscall(IO_SETUP, requests, context));
         return result < 0 ? result : context[0];
     }
 
-    static long ioSubmit(long context, long[] requestAddresses) {
+    public static long ioSubmit(long context, long[] requestAddresses) {
         return orError(syscall(IO_SUBMIT, context, requestAddresses.length, requestAddresses));
     }
 
     /** Waits for the least number of events, or until the timeout. */
-    static long ioGetEvents(
+    public static long ioGetEvents(
             long context, int least, int most, long eventsAddress, long timeoutAddress) {
         return orError(syscall(IO_GETEVENTS, context, least, most, eventsAddress, timeoutAddress));
     }
