@@ -67,6 +67,14 @@ public interface ReplicatedStateMachine<R> extends AutoCloseable {
         return apply(position, commands);
     }
 
+    /**
+     * Applies consecutive entries for whose replies nobody waits. The state must be the same as if
+     * each were applied by itself: replicas group their entries differently.
+     */
+    default void applyAll(List<CommittedEntry> entries) {
+        entries.forEach(entry -> apply(entry.position(), entry.commands(), entry.place()));
+    }
+
     /** Notes an entry that carries no commands (a configuration, a new leader's first entry). */
     void skip(LogPosition position);
 

@@ -2,9 +2,8 @@ package io.mirach.server.chunk;
 
 import io.mirach.model.LayerId;
 import io.mirach.model.VolumeId;
-import io.mirach.protocol.ErrorCode;
-import io.mirach.protocol.data.WriteIdentity;
 import io.mirach.protocol.scheduler.Scheduler;
+import io.mirach.raft.CommittedEntry;
 import io.mirach.raft.EntryPlace;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.LogSegment;
@@ -26,16 +25,12 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
  * A placement group's replica: applies its log to a {@link ChunkStore}. All commands of an entry,
  * and the entry's position, become one batch of the store, so that an entry takes effect as a whole
  * and exactly once.
- *
- * <p>A write is checked in this order: volume, slot, epoch, duplicate, layer, range. A refused one
- * leaves no trace: the same sequence number may come again, say with the new head.
  */
 public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkReply> {
     private static final int EXTENTS_KEPT = 4096;
@@ -147,9 +142,26 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
     @Override
     public List<ChunkReply> apply(
             LogPosition position, List<ByteBuf> commands, Supplier<Optional<EntryPlace>> place) {
+        return applyTogether(
+                List.of(DecodedEntry.of(new CommittedEntry(position, commands, place))));
+    }
+
+    @Override
+    public void applyAll(List<CommittedEntry> entries) {
+        List<DecodedEntry> all = entries.stream().map(DecodedEntry::of).toList();
+        synchronized (applyLock) {
+            for (int from = 0, end; from < all.size(); from = end) {
+                // A repair waits for the state of one certain entry.
+                end = awaited.isEmpty() ? DecodedEntry.endOfBatch(all, from) : from + 1;
+                applyTogether(all.subList(from, end));
+            }
+        }
+    }
+
+    private List<ChunkReply> applyTogether(List<DecodedEntry> entries) {
         synchronized (applyLock) {
             try {
-                return applyNext(position, commands, place);
+                return applyNext(entries);
             } catch (StoreException e) {
                 throw e.isUnreadable() ? damaged(e) : e;
             } finally {
@@ -166,20 +178,21 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
         return new StateDamagedException("records cannot be read", unreadable);
     }
 
-    private List<ChunkReply> applyNext(
-            LogPosition position, List<ByteBuf> commands, Supplier<Optional<EntryPlace>> place) {
+    private List<ChunkReply> applyNext(List<DecodedEntry> entries) {
+        LogPosition position = entries.get(0).logged().position();
         requireNext(position);
-        List<ChunkReply> replies = new ArrayList<>(commands.size());
+        List<ChunkReply> replies = new ArrayList<>();
         try (ChunkBatch batch = store.begin()) {
-            blocks.begin(batch, position.index());
-            changes.begin(batch);
-            layers.begin(batch, position.index());
-            Entry entry = new Entry(new DataPlace.Finder(store, place, commands));
-            for (ByteBuf command : commands) {
-                // Decoding moves the indexes of a view of its own.
-                ErrorCode code = ChunkCommandCodec.decode(command.slice()).apply(entry);
-                replies.add(ChunkReply.of(code));
-                entry.command++;
+            for (DecodedEntry each : entries) {
+                CommittedEntry logged = each.logged();
+                position = logged.position();
+                blocks.begin(batch, position.index());
+                changes.begin(batch);
+                layers.begin(batch, position.index());
+                var places = new DataPlace.Finder(store, logged.place(), logged.commands());
+                new EntryTarget(places, blocks, windows, changes, layers, digestsOrdered)
+                        .apply(each.commands(), replies);
+                batch.endEntry(position.index());
             }
             blocks.end();
             windows.flushTo(batch);
@@ -399,90 +412,5 @@ public final class ChunkStateMachine implements ReplicatedStateMachine<ChunkRepl
             throw new IllegalStateException(
                     "entry at " + position + " is applied already: " + appliedPosition());
         }
-    }
-
-    /** What the commands of one entry change. */
-    private final class Entry implements ChunkCommand.Target {
-        private final DataPlace.Finder places;
-        // The one that is applied.
-        private int command;
-
-        Entry(DataPlace.Finder places) {
-            this.places = places;
-        }
-
-        @Override
-        public ErrorCode write(ChunkCommand.Write write) {
-            DataPlace place = places.of(command, write.data());
-            return applyOnce(
-                    write.identity(),
-                    write.offsetBytes(),
-                    write.data().readableBytes(),
-                    volume -> blocks.write(volume, write, place));
-        }
-
-        @Override
-        public ErrorCode zero(ChunkCommand.Zero zero) {
-            return applyOnce(
-                    zero.identity(),
-                    zero.offsetBytes(),
-                    zero.lengthBytes(),
-                    volume -> blocks.zero(volume, zero.offsetBytes(), zero.lengthBytes()));
-        }
-
-        @Override
-        public ErrorCode takeDigest(DigestOrder order) {
-            digestsOrdered.removeIf(order::replaces);
-            digestsOrdered.add(order);
-            return ErrorCode.OK;
-        }
-
-        @Override
-        public TableChanges tables() {
-            return changes;
-        }
-
-        @Override
-        public LayerChanges layers() {
-            return layers;
-        }
-    }
-
-    private ErrorCode applyOnce(
-            WriteIdentity identity,
-            long offsetBytes,
-            long lengthBytes,
-            Consumer<VolumeState> effect) {
-        Optional<VolumeState> known = changes.tables().volume(identity.volume());
-        if (known.isEmpty()) {
-            return ErrorCode.NO_SUCH_VOLUME;
-        }
-        VolumeState volume = known.get();
-        if (!volume.volume().serves(identity.slot())) {
-            return ErrorCode.WRONG_PG;
-        }
-        ErrorCode writer = volume.checkWriter(identity.epoch());
-        if (writer != ErrorCode.OK) {
-            return writer;
-        }
-        switch (windows.check(identity)) {
-            case APPLIED -> {
-                return ErrorCode.OK;
-            }
-            case BELOW -> {
-                return ErrorCode.STALE_SEQUENCE;
-            }
-            case NEW -> {}
-        }
-        ErrorCode layer = changes.tables().checkHead(volume, identity.head());
-        if (layer != ErrorCode.OK) {
-            return layer;
-        }
-        ErrorCode range = volume.checkRange(identity.slot(), offsetBytes, lengthBytes);
-        if (range == ErrorCode.OK) {
-            effect.accept(volume);
-            windows.record(identity);
-        }
-        return range;
     }
 }

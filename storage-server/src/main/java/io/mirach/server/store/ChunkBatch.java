@@ -38,9 +38,10 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
 
 /**
- * The changes of one log entry, applied as a whole by {@link #commit}. Later changes of a key win.
- * Without a commit, nothing happens. Confined to one thread from {@link ChunkStore#begin} to {@link
- * #close}; the store stays open between them. Data that is passed in is borrowed and copied.
+ * The changes of one log entry or several, applied as a whole by {@link #commit}. Later changes of
+ * a key win. Without a commit, nothing happens. Confined to one thread from {@link
+ * ChunkStore#begin} to {@link #close}; the store stays open between them. Data that is passed in is
+ * borrowed and copied.
  */
 public final class ChunkBatch implements AutoCloseable {
 
@@ -338,6 +339,11 @@ public final class ChunkBatch implements AutoCloseable {
         putPlaces();
         changingSealed(() -> store.commitRepair(batch));
         committed();
+    }
+
+    /** The changes since the last such call are those of this entry; more entries may follow. */
+    public void endEntry(long index) {
+        journal.endEntry(index);
     }
 
     /** Applies everything, together with the position of the entry that says so. */

@@ -1,10 +1,12 @@
 package io.mirach.server.store;
 
+import io.mirach.server.store.format.ChunkKeys;
 import io.mirach.server.store.rocks.BackgroundRate;
 import io.mirach.server.store.rocks.WriteBuffers;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Properties;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
 import org.rocksdb.ColumnFamilyDescriptor;
@@ -121,7 +123,13 @@ final class StoreOptions implements AutoCloseable {
                         // A read asks each of these small files, and finding a filter in the cache
                         // took longer than asking it.
                         .setPinL0FilterAndIndexBlocksInCache(true);
-        return new ColumnFamilyOptions()
+        // Has no setter. A write buffer remembers where it put the last record of each type:
+        // the next position, run or journal record goes right there, without a search.
+        Properties hints = new Properties();
+        hints.setProperty(
+                "memtable_insert_with_hint_prefix_extractor",
+                "fixed:" + ChunkKeys.RECORD_PREFIX_BYTES);
+        return ColumnFamilyOptions.getColumnFamilyOptionsFromProps(hints)
                 .setTableFormatConfig(table)
                 .setWriteBufferSize(memory.config().groupWriteBufferBytes())
                 .setMaxWriteBufferNumber(3)

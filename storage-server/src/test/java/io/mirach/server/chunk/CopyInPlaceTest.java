@@ -77,6 +77,24 @@ class CopyInPlaceTest {
     }
 
     @Test
+    void aSourceThatAppliedEntriesTogetherKnowsWhatEachChanged() {
+        away.journalBytes.set(ChangeJournal.MAX_BYTES);
+        away.follow(leader);
+        for (int block = 0; block < 10; block++) {
+            writeBlock(block, 1);
+        }
+        away.follow(leader, 7);
+        try (Replica follower = new Replica(dir.resolve("follower"), StoreConfigs.flushed())) {
+            follower.follow(leader);
+            try (CopySource source = follower.machine.giveCopy(away.machine.copyRequest(), 0)) {
+                assertThat(source.bytes()).isEqualTo(3 * Block.BYTES);
+            }
+            CopyRound.untilInstalled(follower, away);
+        }
+        assertThat(LayerRun.digest(away)).isEqualTo(LayerRun.digest(leader));
+    }
+
+    @Test
     void noJournalIsKeptUntilItIsAllowed() {
         fill(2, 1);
         away.follow(leader);

@@ -1,5 +1,6 @@
 package io.mirach.server.chunk;
 
+import io.mirach.raft.CommittedEntry;
 import io.mirach.raft.EntryPlace;
 import io.mirach.raft.LogPosition;
 import io.mirach.server.store.ChunkStores;
@@ -80,8 +81,13 @@ public final class Replica implements AutoCloseable {
 
     private List<ChunkReply> apply(Entry entry) {
         files.purge(machine.durablePosition().index());
+        CommittedEntry committed = committed(entry);
+        return machine.apply(committed.position(), committed.commands(), committed.place());
+    }
+
+    private CommittedEntry committed(Entry entry) {
         Optional<EntryPlace> place = files.put(entry.position(), entry.commands());
-        return machine.apply(
+        return new CommittedEntry(
                 entry.position(), views(entry), () -> place.filter(any -> sharesFiles));
     }
 
@@ -105,22 +111,18 @@ public final class Replica implements AutoCloseable {
 
     /** Applies what another replica has logged and this one has not applied. */
     void follow(Replica leader) {
-        for (Entry entry : leader.log) {
-            if (entry.position().compareTo(machine.appliedPosition()) > 0) {
-                apply(entry);
-            }
-        }
+        follow(leader, Integer.MAX_VALUE);
     }
 
     /** The same, but so many entries at most. */
     void follow(Replica leader, int entries) {
-        int left = entries;
-        for (Entry entry : leader.log) {
-            if (left > 0 && entry.position().compareTo(machine.appliedPosition()) > 0) {
-                apply(entry);
-                left--;
-            }
-        }
+        files.purge(machine.durablePosition().index());
+        machine.applyAll(
+                leader.log.stream()
+                        .filter(entry -> entry.position().compareTo(machine.appliedPosition()) > 0)
+                        .limit(Math.max(0, entries))
+                        .map(this::committed)
+                        .toList());
     }
 
     /** Opens again what is on disk and replays the log behind it. */

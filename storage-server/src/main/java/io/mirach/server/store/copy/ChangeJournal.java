@@ -53,6 +53,7 @@ public final class ChangeJournal {
         final long layer;
         final long first;
         long end;
+        long index;
 
         Range(long layer, long block) {
             this.layer = layer;
@@ -62,9 +63,11 @@ public final class ChangeJournal {
     }
 
     private final LongSupplier allowedBytes;
-    private final List<Range> entry = new ArrayList<>();
+    private final List<Range> ranges = new ArrayList<>();
     private final List<byte[]> unwritten = new ArrayList<>();
     private final ByteBuf open = Unpooled.buffer();
+    // So many of the ranges are of entries that have ended.
+    private int ended;
     private long openAfter;
     // Whatever changed after this entry is still to be noted.
     private long lastIndex;
@@ -95,31 +98,38 @@ public final class ChangeJournal {
 
     /** The entry under way changes a block. */
     public void note(long layer, long block) {
-        Range last = entry.isEmpty() ? null : entry.get(entry.size() - 1);
+        Range last = ranges.size() == ended ? null : ranges.get(ranges.size() - 1);
         if (last != null && last.layer == layer && last.end == block) {
             last.end++;
         } else {
-            entry.add(new Range(layer, block));
+            ranges.add(new Range(layer, block));
         }
     }
 
-    /** The entry under way takes effect. */
+    public void endEntry(long index) {
+        while (ended < ranges.size()) {
+            ranges.get(ended++).index = index;
+        }
+    }
+
+    /** The batch under way takes effect, and ends with this entry. */
     public void commit(long index) {
+        endEntry(index);
         maxBytes = allowedBytes.getAsLong();
         if (maxBytes == 0 && endOffset == 0) {
             lastIndex = index;
             return;
         }
-        for (Range range : entry) {
+        for (Range range : ranges) {
             if (!open.isReadable()) {
                 openAfter = lastIndex;
                 open.writeByte(FORMAT).writeLong(openAfter);
             }
-            Varint.write(open, index - openAfter);
+            Varint.write(open, range.index - openAfter);
             Varint.write(open, range.layer);
             Varint.write(open, range.first);
             Varint.write(open, range.end - range.first);
-            lastIndex = index;
+            lastIndex = range.index;
             if (open.readableBytes() >= RECORD_BYTES) {
                 closeRecord();
             }
@@ -128,7 +138,8 @@ public final class ChangeJournal {
 
     /** Ends a batch, committed or not. */
     public void end() {
-        entry.clear();
+        ranges.clear();
+        ended = 0;
     }
 
     private void closeRecord() {

@@ -50,7 +50,7 @@ public final class ChunkKeys {
 
     public static final int BLOCK_KEY_BYTES = 16;
     public static final int LOGGED_STRIPE_KEY_BYTES = 25;
-    private static final int RECORD_PREFIX_BYTES = 9;
+    public static final int RECORD_PREFIX_BYTES = 9;
 
     private ChunkKeys() {}
 
