@@ -1,7 +1,11 @@
 package io.mirach.raft.ratis;
 
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteOutput;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
@@ -53,5 +57,14 @@ final class EntryBytes extends ByteOutput {
     @Override
     public void writeLazy(ByteBuffer value) {
         add(value.slice());
+    }
+
+    /** Read-only views of the commands in an entry's content. */
+    static List<ByteBuf> commands(ByteString content) {
+        try {
+            return EntryFormat.decode(Unpooled.wrappedBuffer(of(content)).asReadOnly());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 }

@@ -1,6 +1,6 @@
 package io.mirach.raft.ratis;
 
-import io.mirach.raft.EntryPlace;
+import io.mirach.raft.CommittedEntry;
 import io.mirach.raft.LogPosition;
 import io.mirach.raft.ReplicatedStateMachine;
 import io.mirach.raft.StateDamagedException;
@@ -8,7 +8,6 @@ import io.mirach.raft.ratis.disk.NamedSegment;
 import io.mirach.raft.ratis.disk.UncachedWrites;
 import io.mirach.raft.ratis.peer.PeerAppender;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -47,60 +46,15 @@ import org.apache.ratis.util.LifeCycle;
  * @param <R> the reply type of the state machine
  */
 final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppender.Listener {
-    /** What the group hears from Ratis. Called on Ratis's threads, at times under its lock. */
-    interface Listener {
-        /** The group's division exists, and is about to start with {@code storage}. */
-        void initializing(RaftServer server, RaftStorage storage) throws IOException;
-
-        void leaderChanged(RaftPeerId leader);
-
-        /** The first entry of this leader's term is applied. */
-        void leaderReady(LogPosition firstEntry);
-
-        void notLeader();
-
-        /** This replica's log; empty while it is starting. */
-        Optional<RaftLog> log();
-
-        /** Which of this replica's elections is the newest. */
-        long election();
-
-        /** An entry is about to be applied. Called under no lock, and may block. */
-        void beforeApply();
-
-        /** An entry that was formed here is applied, and its commands are not answered yet. */
-        void applied(EntryBatch<?> batch, long beganNanos);
-
-        /** Everything up to {@code index} is applied. */
-        void applied(long index);
-
-        /** A configuration was committed; it may be an older one than was known before. */
-        void membersCommitted(LogEntryProto configuration) throws IOException;
-
-        /** The leader's log no longer holds what this replica lacks. */
-        void lacksEntries(LogPosition firstAvailable);
-
-        /** A follower has answered that it lacks entries which this leader's log no longer has. */
-        void followerLacksEntries(RaftPeerId follower);
-
-        /** Ratis made the appender towards a follower; replaces an older one. */
-        void addAppender(PeerAppender appender);
-
-        /** This replica cannot apply an entry, and Ratis closes it. */
-        void stateDamaged(long index, StateDamagedException damage);
-
-        /** This replica cannot go on, and neither can its host. */
-        void failed(String what, Throwable cause);
-    }
-
     private static final long NOT_APPLYING = Long.MIN_VALUE;
     private static final CompletableFuture<Message> DONE =
             CompletableFuture.completedFuture(Message.EMPTY);
 
     private final ReplicatedStateMachine<R> stateMachine;
-    private final Listener listener;
+    private final ReplicaListener listener;
     // No entry is being applied while the state is replaced.
     private final Object applyLock = new Object();
+    private final EntryRun run = new EntryRun(); // Guarded by applyLock.
     private final Object checkpointLock = new Object();
     private final DurablePosition durable;
     private boolean closed; // Guarded by checkpointLock.
@@ -115,7 +69,7 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
     private volatile long entryBytesAtCheckpoint;
     private LogPosition newestConfiguration = LogPosition.NONE; // Confined to the updater thread.
 
-    EntryStateMachine(ReplicatedStateMachine<R> stateMachine, Listener listener) {
+    EntryStateMachine(ReplicatedStateMachine<R> stateMachine, ReplicaListener listener) {
         this.stateMachine = stateMachine;
         this.listener = listener;
         this.mixed = stateMachine.isMixed();
@@ -168,18 +122,10 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
 
     private void announce(ByteString content) {
         try {
-            stateMachine.appended(() -> commands(content));
+            stateMachine.appended(() -> EntryBytes.commands(content));
         } catch (RuntimeException e) {
             // Only apply may judge an entry.
             LOG.debug("An appended entry could not be looked at", e);
-        }
-    }
-
-    private static List<ByteBuf> commands(ByteString content) {
-        try {
-            return EntryFormat.decode(Unpooled.wrappedBuffer(EntryBytes.of(content)).asReadOnly());
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
         }
     }
 
@@ -207,7 +153,7 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
         try {
             listener.beforeApply();
             synchronized (applyLock) {
-                if (entry.getIndex() > applied.getIndex() && !mixed) {
+                if (isNext(entry.getIndex())) {
                     apply(transaction, entry);
                 }
             }
@@ -224,6 +170,17 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
         return DONE;
     }
 
+    /** Whether an entry is to be applied. After a pause, Ratis hands over again what it lacks. */
+    private boolean isNext(long index) {
+        if (index <= applied.getIndex() || mixed || getLifeCycleState() == LifeCycle.State.PAUSED) {
+            return false;
+        }
+        if (index != applied.getIndex() + run.size() + 1) {
+            throw new IllegalStateException("entries before " + index + " are missing");
+        }
+        return true;
+    }
+
     /** For how long the entry that is applied now has been; zero if there is none. */
     Duration applying() {
         long since = applyingSinceNanos;
@@ -231,26 +188,50 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
     }
 
     private void apply(TransactionContext transaction, LogEntryProto entry) {
-        ByteString content = entry.getStateMachineLogEntry().getLogData();
-        LogPosition position = new LogPosition(entry.getTerm(), entry.getIndex());
-        List<ByteBuf> commands = commands(content);
-        List<R> replies = stateMachine.apply(position, commands, () -> place(entry, commands));
-        if (replies.size() != commands.size()) {
-            throw new IllegalStateException(
-                    replies.size() + " replies to " + commands.size() + " commands");
-        }
-        applied = TermIndex.valueOf(entry.getTerm(), entry.getIndex());
-        long bytes = entryBytes + content.size();
-        entryBytes = bytes;
         if (transaction.getStateMachineContext() instanceof EntryBatch<?> batch) {
+            applyRun();
+            CommittedEntry own = committed(entry);
+            List<R> replies = stateMachine.apply(own.position(), own.commands(), own.place());
+            if (replies.size() != own.commands().size()) {
+                throw new IllegalStateException(
+                        replies.size() + " replies to " + own.commands().size() + " commands");
+            }
+            noteApplied(entry);
             listener.applied(batch, applyingSinceNanos);
             complete(batch, replies);
+            listener.applied(entry.getIndex());
+            return;
         }
-        listener.applied(entry.getIndex());
+        run.add(entry);
+        if (run.isFull() || !listener.log().map(log -> EntryRun.goesOn(log, entry)).orElse(false)) {
+            applyRun();
+        }
     }
 
-    private Optional<EntryPlace> place(LogEntryProto entry, List<ByteBuf> commands) {
-        return listener.log().flatMap(log -> LoggedPlace.of(log, logDirectory, entry, commands));
+    private void applyRun() {
+        List<LogEntryProto> entries = run.take();
+        if (!entries.isEmpty()) {
+            stateMachine.applyAll(entries.stream().map(this::committed).toList());
+            entries.forEach(this::noteApplied);
+            listener.applied(applied.getIndex());
+        }
+    }
+
+    private CommittedEntry committed(LogEntryProto entry) {
+        List<ByteBuf> commands = EntryBytes.commands(entry.getStateMachineLogEntry().getLogData());
+        return new CommittedEntry(
+                new LogPosition(entry.getTerm(), entry.getIndex()),
+                commands,
+                () ->
+                        listener.log()
+                                .flatMap(
+                                        log -> LoggedPlace.of(log, logDirectory, entry, commands)));
+    }
+
+    private void noteApplied(LogEntryProto entry) {
+        applied = TermIndex.valueOf(entry.getTerm(), entry.getIndex());
+        long bytes = entryBytes + entry.getStateMachineLogEntry().getLogData().size();
+        entryBytes = bytes;
     }
 
     @SuppressWarnings("unchecked") // Only this group's proposer makes its transactions.
@@ -284,7 +265,7 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
     @Override
     public void notifyTermIndexUpdated(long term, long index) {
         synchronized (applyLock) {
-            if (index <= applied.getIndex() || mixed) {
+            if (!isNext(index)) {
                 return;
             }
             try {
@@ -354,6 +335,9 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
         Optional<LogPosition> imported = stateMachine.imported();
         if (imported.isPresent()
                 && imported.get().index() > applied.getIndex()
+                // Else this replica could apply entries beyond it, and lose them again.
+                && imported.get().index()
+                        >= listener.log().map(RaftLog::getLastCommittedIndex).orElse(-1L)
                 && imported.get().index() + 1 >= firstAvailable.getIndex()) {
             installing = true;
             return CompletableFuture.completedFuture(termIndex(imported.get()));
@@ -401,6 +385,9 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
     /** On the updater thread, some time after {@link #pause}. */
     @Override
     public void reinitialize() {
+        synchronized (applyLock) {
+            run.clear();
+        }
         run();
     }
 
@@ -421,6 +408,9 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
     boolean mix() {
         synchronized (applyLock) {
             mixed = mixed || getLifeCycleState() == LifeCycle.State.RUNNING;
+            if (mixed) {
+                run.clear();
+            }
             return mixed;
         }
     }

@@ -16,6 +16,8 @@ interface GroupHost {
 
     long nanoTime();
 
+    EntryRounds rounds();
+
     /** Where checkpoints are taken; they block. */
     Executor checkpoints();
 

@@ -39,7 +39,7 @@ final class GroupThread implements Proposer.Worker, AutoCloseable {
     }
 
     /** The executor would keep a failure in a future that nobody asks. */
-    private static void run(Runnable task) {
+    static void run(Runnable task) {
         try {
             task.run();
         } catch (Throwable t) {

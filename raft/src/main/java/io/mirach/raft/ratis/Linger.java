@@ -5,7 +5,7 @@ import java.time.Duration;
 /**
  * Lets the next entry wait a little for the writers that were just answered. Writers who keep some
  * commands under way would otherwise stay split in two parties, each of which waits for the other's
- * entry. Waits that are in vain soon become rare. Guarded by its {@link Proposer}.
+ * entry. Waits that are in vain soon become rare. Guarded by its {@link EntryRounds}.
  */
 final class Linger {
     static final long MAX_NANOS = Duration.ofMillis(2).toNanos();

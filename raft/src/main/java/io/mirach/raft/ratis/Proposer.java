@@ -20,9 +20,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Gathers commands into entries. While an entry is in flight commands queue, and go on together
- * when it is applied and its writers are back ({@link Linger}), or when enough has gathered for
- * another. Thread-safe; never blocks.
+ * Gathers commands into entries. While an entry is in flight commands queue, and go on together in
+ * a later one of the data dir's {@link EntryRounds}, or when enough has gathered for another.
+ * Thread-safe; never blocks.
  *
  * @param <R> the reply type of the state machine
  */
@@ -77,6 +77,7 @@ final class Proposer<R> {
 
     private final Limits limits;
     private final Worker worker;
+    private final EntryRounds.Member round;
     private final EntryLog<R> log;
     private final Supplier<Optional<UUID>> leaderHint;
     private final CommandTimes times;
@@ -86,7 +87,6 @@ final class Proposer<R> {
     // All below is guarded by lock.
     private final ArrayDeque<Waiting<R>> queue = new ArrayDeque<>();
     private final Set<EntryBatch<R>> inFlight = new HashSet<>();
-    private final Linger linger = new Linger();
     private final Brake forCopies = new Brake(Long.MAX_VALUE);
     private final Brake forSpace = new Brake(TimeUnit.SECONDS.toNanos(1));
     private final Budget.Account account;
@@ -94,18 +94,19 @@ final class Proposer<R> {
     private long election;
     private Gate gate = Gate.NOT_LEADER;
     private boolean draining;
-    private boolean isLingerTimed;
     private boolean isBrakeTimed;
 
     Proposer(
             Limits limits,
             Worker worker,
+            EntryRounds rounds,
             EntryLog<R> log,
             Supplier<Optional<UUID>> leaderHint,
             CommandTimes times) {
         this.limits = limits;
         this.account = limits.budget().open();
         this.worker = worker;
+        this.round = rounds.join(this::resume);
         this.log = log;
         this.leaderHint = leaderHint;
         this.times = times;
@@ -286,7 +287,7 @@ final class Proposer<R> {
     private long take(List<Waiting<R>> taken) {
         synchronized (lock) {
             if (gate == Gate.OPEN && !queue.isEmpty() && mayGo()) {
-                linger.end(queue.size(), isLarge());
+                round.goes();
                 int bytes = EntryFormat.HEADER_BYTES;
                 for (Waiting<R> next = queue.peek(); next != null; next = queue.peek()) {
                     bytes += EntryFormat.encodedBytes(next.bytes);
@@ -318,25 +319,10 @@ final class Proposer<R> {
             return false;
         }
         if (inFlight.isEmpty()) {
-            return isLarge() || !lingers();
+            return queuedBytes >= limits.worthwhileBytes() || round.mayGo(queue.size());
         }
         return inFlight.size() < limits.maxEntriesInFlight()
                 && queuedBytes >= inFlight.size() * limits.worthwhileBytes();
-    }
-
-    private boolean isLarge() {
-        return queuedBytes >= limits.worthwhileBytes();
-    }
-
-    /** If so, the worker will look again when the time is up. Guarded by lock. */
-    private boolean lingers() {
-        long leftNanos = linger.leftNanos(queue.size(), worker.nanoTime());
-        if (leftNanos > 0 && !isLingerTimed) {
-            isLingerTimed = true;
-            // Never rejected: the gate is closed before the worker.
-            worker.schedule(this::afterLinger, leftNanos);
-        }
-        return leftNanos > 0;
     }
 
     /** See {@link io.mirach.raft.CopyControl#slowWrites}. */
@@ -357,12 +343,13 @@ final class Proposer<R> {
         return forCopies.isPulled() || forSpace.isPulled();
     }
 
-    /** As {@link #lingers}. */
+    /** If so, the worker will look again when the time is up. Guarded by lock. */
     private boolean brakes() {
         long now = worker.nanoTime();
         long leftNanos = Math.max(forCopies.leftNanos(now), forSpace.leftNanos(now));
         if (leftNanos > 0 && !isBrakeTimed) {
             isBrakeTimed = true;
+            // Never rejected: the gate is closed before the worker.
             worker.schedule(this::afterBrake, leftNanos);
         }
         return leftNanos > 0;
@@ -372,10 +359,10 @@ final class Proposer<R> {
         synchronized (lock) {
             isBrakeTimed = false;
         }
-        afterLinger();
+        resume();
     }
 
-    private void afterLinger() {
+    private void resume() {
         boolean go;
         synchronized (lock) {
             go = startDraining();
@@ -437,12 +424,10 @@ final class Proposer<R> {
                 inFlight.remove(batch);
                 account.add(-drawnBytes);
                 if (inFlight.isEmpty()) {
-                    long nowNanos = worker.nanoTime();
-                    linger.begin(
-                            batch.commands() + queue.size(),
-                            nowNanos - batch.formedNanos(),
-                            nowNanos);
-                    isLingerTimed = false;
+                    round.done(
+                            batch.commands(),
+                            queue.size(),
+                            worker.nanoTime() - batch.formedNanos());
                 }
                 kick = startDraining();
             }

@@ -42,7 +42,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param <R> the reply type of the state machine
  */
-final class RatisGroup<R> implements ReplicatedLog<R>, LeaseSubject, EntryStateMachine.Listener {
+final class RatisGroup<R> implements ReplicatedLog<R>, LeaseSubject, ReplicaListener {
     private static final Logger LOG = LoggerFactory.getLogger(RatisGroup.class);
 
     /**
@@ -114,6 +114,7 @@ final class RatisGroup<R> implements ReplicatedLog<R>, LeaseSubject, EntryStateM
                                 config.maxQueuedBytes(),
                                 config.memory().proposals()),
                         executor,
+                        host.rounds(),
                         orders,
                         this::leaderHint,
                         times);
@@ -246,7 +247,7 @@ final class RatisGroup<R> implements ReplicatedLog<R>, LeaseSubject, EntryStateM
         proposer.notLeader(election);
     }
 
-    // ---- EntryStateMachine.Listener, on Ratis's threads ----
+    // ---- ReplicaListener, on Ratis's threads ----
 
     @Override
     public void initializing(RaftServer server, RaftStorage storage) throws IOException {

@@ -438,6 +438,14 @@ public final class RatisHost implements RaftHost {
 
     /** What groups see of their host. */
     private final class ServedHere implements GroupHost {
+        private final EntryRounds rounds =
+                new EntryRounds(new LoopWorker(() -> PeerTransportFactory.sendingLoop(server)));
+
+        @Override
+        public EntryRounds rounds() {
+            return rounds;
+        }
+
         @Override
         public RaftHostConfig config() {
             return config;

@@ -15,11 +15,11 @@ class EntryStateMachineTest {
     @TempDir Path directory;
     private final List<String> heard = new ArrayList<>();
 
-    private EntryStateMachine.Listener listener() {
-        return (EntryStateMachine.Listener)
+    private ReplicaListener listener() {
+        return (ReplicaListener)
                 Proxy.newProxyInstance(
                         getClass().getClassLoader(),
-                        new Class<?>[] {EntryStateMachine.Listener.class},
+                        new Class<?>[] {ReplicaListener.class},
                         (proxy, method, arguments) -> {
                             heard.add(method.getName());
                             return null;

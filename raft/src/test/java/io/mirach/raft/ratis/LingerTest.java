@@ -31,6 +31,7 @@ class LingerTest {
                     new Proposer.Limits(
                             1 << 20, 1 << 20, 16, LARGE_BYTES, 1 << 20, new Budget(1 << 30)),
                     time.new Clock(1),
+                    new EntryRounds(time.new Clock(1)),
                     this::append,
                     Optional::empty,
                     CommandTimes.NONE);

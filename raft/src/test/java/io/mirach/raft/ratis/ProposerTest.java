@@ -34,6 +34,7 @@ class ProposerTest {
             new Proposer<>(
                     new Proposer.Limits(MAX_ENTRY, MAX_COMMAND, 3, WORTHWHILE, 1000, budget),
                     time.new Clock(1),
+                    new EntryRounds(time.new Clock(1)),
                     appended::add,
                     () -> Optional.of(LEADER),
                     CommandTimes.NONE);

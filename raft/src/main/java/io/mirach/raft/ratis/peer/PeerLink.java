@@ -97,6 +97,7 @@ final class PeerLink {
     private boolean wasUp = true; // So that the first failure is told.
     private boolean closed;
     private Channel channel;
+    private FrameWriter writer;
     // Older releases answer neither probes nor questions for histories.
     private boolean answersChecks;
     private boolean probing;
@@ -226,8 +227,7 @@ final class PeerLink {
             silentSince = System.nanoTime();
         }
         waiting.put(call, answer);
-        channel.writeAndFlush(
-                PeerFrame.encode(channel.alloc(), kind, call, request), channel.voidPromise());
+        writer.write(PeerFrame.encode(channel.alloc(), kind, call, request));
     }
 
     private void connect() {
@@ -242,6 +242,7 @@ final class PeerLink {
         Reader reader = new Reader();
         ChannelFuture connected = bootstrap.clone().handler(reader).connect(address.unresolved());
         channel = connected.channel();
+        writer = new FrameWriter(channel);
         connected.addListener(
                 done -> {
                     if (done.isSuccess()) {

@@ -106,6 +106,10 @@ final class PeerRpc implements RaftServerRpc {
         }
     }
 
+    EventLoop askingLoop() {
+        return askingLoop;
+    }
+
     EventLoop answeringLoop() {
         return answeringLoop;
     }

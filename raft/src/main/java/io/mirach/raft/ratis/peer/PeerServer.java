@@ -159,12 +159,14 @@ final class PeerServer {
 
     private final class Connection extends FrameReader {
         private Channel channel;
+        private FrameWriter writer;
         private UUID peer;
         private int waiting; // Confined to the loop.
 
         @Override
         public void channelActive(ChannelHandlerContext ctx) {
             channel = ctx.channel();
+            writer = new FrameWriter(channel);
         }
 
         @Override
@@ -345,7 +347,7 @@ final class PeerServer {
                 return CompletableFuture.completedFuture(null);
             }
             return unapplied.received(
-                    division.getGroup().getGroupId().getUuid(),
+                    division.getMemberId().getGroupId().getUuid(),
                     new Progress(division),
                     request.getEntries(0).getIndex(),
                     request.getEntries(request.getEntriesCount() - 1).getIndex(),
@@ -391,9 +393,7 @@ final class PeerServer {
         }
 
         private void reply(long call, MessageLite reply) {
-            channel.writeAndFlush(
-                    PeerFrame.encode(channel.alloc(), PeerFrame.REPLY, call, reply),
-                    channel.voidPromise());
+            writer.write(PeerFrame.encode(channel.alloc(), PeerFrame.REPLY, call, reply));
         }
 
         private void fail(long call, Throwable failure) {

@@ -1,6 +1,7 @@
 package io.mirach.raft.ratis.peer;
 
 import java.util.UUID;
+import java.util.concurrent.ScheduledExecutorService;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServer;
@@ -34,6 +35,11 @@ public final class PeerTransportFactory implements ServerFactory {
     public static void prepare(RaftServer.Division division) {
         PeerRpc rpc = (PeerRpc) division.getRaftServer().getServerRpc();
         AppendAnswers.makeOn(rpc.answeringLoop(), division);
+    }
+
+    /** On which leaders send their entries. */
+    public static ScheduledExecutorService sendingLoop(RaftServer server) {
+        return ((PeerRpc) server.getServerRpc()).askingLoop();
     }
 
     /** See {@link io.mirach.raft.RaftHost#reach}. */

@@ -1,0 +1,171 @@
+package io.mirach.raft.ratis;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Lets the small entries of a data dir's groups leave together, so that they share packets, wakeups
+ * and the disks' cache flushes. A round begins when the last one is applied and its writers are
+ * back. That pays only if entries queue for CPU or disk, so groups wait for each other in
+ * proportion to that queueing. A single busy group goes by its {@link Linger}. Thread-safe; never
+ * blocks, and calls no group under its lock.
+ */
+@NullMarked
+final class EntryRounds {
+    /** A group that is slow or stalled holds up the others no longer. */
+    static final long MAX_NANOS = Duration.ofMillis(10).toNanos();
+
+    private static final int AVERAGED_ENTRIES = 16;
+
+    private final Proposer.Worker worker;
+
+    // All below, and the members' fields, are guarded by this.
+    private final Linger linger = new Linger();
+    private final Set<Member> waiting = new LinkedHashSet<>();
+    private final Set<Member> underWay = new HashSet<>();
+    private int waitingCommands;
+    private int answeredCommands;
+    private int expectedCommands;
+    private boolean isShared;
+    // How much longer than at best the recent entries took.
+    private long queueingNanos;
+    private long endedNanos;
+    private long beganNanos;
+    private boolean isTimed;
+    private long timedNanos;
+
+    /**
+     * @param worker runs the turns of a round, one after the other
+     */
+    EntryRounds(Proposer.Worker worker) {
+        this.worker = worker;
+    }
+
+    /**
+     * @param turn is to ask {@link Member#mayGo} again
+     */
+    Member join(Runnable turn) {
+        return new Member(turn);
+    }
+
+    /** One group. */
+    final class Member {
+        private final Runnable turn;
+        private int commands;
+        private boolean hasTurn;
+        private long bestNanos = Long.MAX_VALUE;
+
+        private Member(Runnable turn) {
+            this.turn = turn;
+        }
+
+        /** The group has no entry in flight. If its commands must wait, it will get its turn. */
+        boolean mayGo(int queued) {
+            synchronized (EntryRounds.this) {
+                if (!hasTurn) {
+                    waiting.add(this);
+                    waitingCommands += queued - commands;
+                    commands = queued;
+                    long now = worker.nanoTime();
+                    if (waiting.size() == 1 && !isShared && leftNanos(now) == 0) {
+                        begin(now);
+                    } else {
+                        plan(now);
+                    }
+                }
+                return hasTurn;
+            }
+        }
+
+        /** The group forms an entry: in its turn, or one that is large enough to need none. */
+        void goes() {
+            synchronized (EntryRounds.this) {
+                if (!hasTurn) {
+                    waiting.remove(this);
+                    waitingCommands -= commands;
+                    commands = 0;
+                    linger.end(0, true);
+                }
+                hasTurn = false;
+            }
+        }
+
+        /** The group's last entry in flight is done. */
+        void done(int answered, int queued, long entryNanos) {
+            synchronized (EntryRounds.this) {
+                bestNanos = Math.min(bestNanos, entryNanos);
+                queueingNanos +=
+                        (Math.min(entryNanos - bestNanos, MAX_NANOS) - queueingNanos)
+                                / AVERAGED_ENTRIES;
+                underWay.remove(this);
+                answeredCommands += answered;
+                if (underWay.isEmpty()) {
+                    endedNanos = worker.nanoTime();
+                    expectedCommands = answeredCommands + waitingCommands + queued;
+                    answeredCommands = 0;
+                    linger.begin(isShared ? 0 : expectedCommands, entryNanos, endedNanos);
+                    plan(endedNanos);
+                }
+            }
+        }
+    }
+
+    private long leftNanos(long now) {
+        long left = beganNanos + Math.min(2 * queueingNanos, MAX_NANOS) - now;
+        if (underWay.isEmpty()) {
+            if (!isShared) {
+                return linger.leftNanos(waitingCommands, now);
+            }
+            left =
+                    waitingCommands >= expectedCommands
+                            ? 0
+                            : Math.min(left, endedNanos + Linger.MAX_NANOS - now);
+        }
+        return Math.max(0, left);
+    }
+
+    /** Has the worker look when the next round is due, unless it will look earlier. */
+    private void plan(long now) {
+        long due = now + leftNanos(now);
+        if (!waiting.isEmpty() && (!isTimed || due - timedNanos < 0)) {
+            isTimed = true;
+            timedNanos = due;
+            worker.schedule(() -> look(due), due - now);
+        }
+    }
+
+    private void look(long due) {
+        List<Member> called;
+        synchronized (this) {
+            isTimed &= due != timedNanos;
+            long now = worker.nanoTime();
+            if (waiting.isEmpty() || leftNanos(now) > 0) {
+                plan(now);
+                return;
+            }
+            called = new ArrayList<>(waiting);
+            begin(now);
+        }
+        called.forEach(member -> member.turn.run());
+    }
+
+    private void begin(long now) {
+        linger.end(waitingCommands, false);
+        for (Member member : waiting) {
+            member.hasTurn = true;
+            member.commands = 0;
+        }
+        underWay.clear();
+        underWay.addAll(waiting);
+        isShared = waiting.size() > 1;
+        waiting.clear();
+        waitingCommands = 0;
+        answeredCommands = 0;
+        beganNanos = now;
+    }
+}
