@@ -17,7 +17,15 @@ final class EntryRun {
     private static final int MAX_BYTES = 256 << 10;
 
     private final List<LogEntryProto> entries = new ArrayList<>();
+    private final long maxBytes;
     private long bytes;
+
+    /**
+     * @param checkpointBytes applying waits for an overdue checkpoint only between runs
+     */
+    EntryRun(long checkpointBytes) {
+        this.maxBytes = Math.min(MAX_BYTES, checkpointBytes);
+    }
 
     void add(LogEntryProto entry) {
         entries.add(entry);
@@ -40,7 +48,7 @@ final class EntryRun {
     }
 
     boolean isFull() {
-        return bytes >= MAX_BYTES;
+        return bytes >= maxBytes;
     }
 
     List<LogEntryProto> take() {

@@ -54,7 +54,7 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
     private final ReplicaListener listener;
     // No entry is being applied while the state is replaced.
     private final Object applyLock = new Object();
-    private final EntryRun run = new EntryRun(); // Guarded by applyLock.
+    private final EntryRun run; // Guarded by applyLock.
     private final Object checkpointLock = new Object();
     private final DurablePosition durable;
     private boolean closed; // Guarded by checkpointLock.
@@ -69,7 +69,11 @@ final class EntryStateMachine<R> extends BaseStateMachine implements PeerAppende
     private volatile long entryBytesAtCheckpoint;
     private LogPosition newestConfiguration = LogPosition.NONE; // Confined to the updater thread.
 
-    EntryStateMachine(ReplicatedStateMachine<R> stateMachine, ReplicaListener listener) {
+    EntryStateMachine(
+            ReplicatedStateMachine<R> stateMachine,
+            ReplicaListener listener,
+            long checkpointBytes) {
+        this.run = new EntryRun(checkpointBytes);
         this.stateMachine = stateMachine;
         this.listener = listener;
         this.mixed = stateMachine.isMixed();

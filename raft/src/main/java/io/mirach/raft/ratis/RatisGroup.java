@@ -92,7 +92,8 @@ final class RatisGroup<R> implements ReplicatedLog<R>, LeaseSubject, ReplicaList
         this.timer = new EntryTimer(times);
         this.host = host;
         this.userStateMachine = userStateMachine;
-        this.stateMachine = new EntryStateMachine<>(userStateMachine, this);
+        this.stateMachine =
+                new EntryStateMachine<>(userStateMachine, this, host.config().checkpointBytes());
         this.executor = new GroupThread("mirach-propose-" + groupId.toString().substring(0, 8));
         RaftHostConfig config = host.config();
         this.view = new ReplicaView(groupId, stateMachine, userStateMachine::durablePosition);

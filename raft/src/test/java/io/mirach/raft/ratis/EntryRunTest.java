@@ -42,7 +42,8 @@ class EntryRunTest {
                     fake(
                             ReplicaListener.class,
                             (proxy, method, arguments) ->
-                                    method.getName().equals("log") ? Optional.of(log) : null));
+                                    method.getName().equals("log") ? Optional.of(log) : null),
+                    Long.MAX_VALUE);
 
     @Test
     void nothingCountsAsAppliedBeforeTheLastCommittedEntry() {

@@ -31,7 +31,7 @@ class EntryStateMachineTest {
         for (long i = 0; i <= index; i++) {
             ledger.skip(new LogPosition(1, i));
         }
-        return new EntryStateMachine<>(ledger, listener());
+        return new EntryStateMachine<>(ledger, listener(), Long.MAX_VALUE);
     }
 
     @Test
