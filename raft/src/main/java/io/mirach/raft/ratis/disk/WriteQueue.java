@@ -1,5 +1,14 @@
 package io.mirach.raft.ratis.disk;
 
+import static io.mirach.raft.AioLayout.ADDRESS;
+import static io.mirach.raft.AioLayout.DESCRIPTOR;
+import static io.mirach.raft.AioLayout.EVENT_BYTES;
+import static io.mirach.raft.AioLayout.LENGTH;
+import static io.mirach.raft.AioLayout.OFFSET;
+import static io.mirach.raft.AioLayout.OPERATION;
+import static io.mirach.raft.AioLayout.REQUEST_BYTES;
+import static io.mirach.raft.AioLayout.RESULT;
+
 import io.mirach.raft.Linux;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -20,15 +29,6 @@ import org.jspecify.annotations.Nullable;
 public final class WriteQueue implements AutoCloseable {
     public static final int MAX_WRITES = 64;
 
-    // The layout of struct iocb and struct io_event. Both begin with a number of our choice.
-    private static final int REQUEST_BYTES = 64;
-    private static final int OPERATION = 16;
-    private static final int DESCRIPTOR = 20;
-    private static final int ADDRESS = 24;
-    private static final int LENGTH = 32;
-    private static final int OFFSET = 40;
-    private static final int EVENT_BYTES = 32;
-    private static final int RESULT = 16;
     private static final int EVENTS = MAX_WRITES * REQUEST_BYTES;
     private static final short PWRITE = 1;
     private static final short FDSYNC = 3;

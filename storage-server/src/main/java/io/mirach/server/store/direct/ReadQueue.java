@@ -1,5 +1,16 @@
 package io.mirach.server.store.direct;
 
+import static io.mirach.raft.AioLayout.ADDRESS;
+import static io.mirach.raft.AioLayout.DESCRIPTOR;
+import static io.mirach.raft.AioLayout.EVENT_BYTES;
+import static io.mirach.raft.AioLayout.FLAGS;
+import static io.mirach.raft.AioLayout.LENGTH;
+import static io.mirach.raft.AioLayout.OFFSET;
+import static io.mirach.raft.AioLayout.READ_FLAGS;
+import static io.mirach.raft.AioLayout.REQUEST_BYTES;
+import static io.mirach.raft.AioLayout.RESULT;
+import static io.mirach.raft.AioLayout.SIGNAL;
+
 import com.sun.jna.Pointer;
 import io.mirach.raft.HugePages;
 import io.mirach.raft.Linux;
@@ -32,17 +43,7 @@ final class ReadQueue {
     private static final int RWF_NOWAIT = 8;
     private static final int IOCB_FLAG_RESFD = 1;
 
-    // The layout of struct iocb, struct io_event and struct timespec.
-    private static final int REQUEST_BYTES = 64;
-    private static final int READ_FLAGS = 12;
-    private static final int DESCRIPTOR = 20;
-    private static final int ADDRESS = 24;
-    private static final int LENGTH = 32;
-    private static final int OFFSET = 40;
-    private static final int FLAGS = 56;
-    private static final int SIGNAL = 60;
-    private static final int EVENT_BYTES = 32;
-    private static final int RESULT = 16;
+    // A struct timespec.
     private static final int TIME_BYTES = 16;
 
     private static final Deque<ReadQueue> OF_THREADS = new ConcurrentLinkedDeque<>();
