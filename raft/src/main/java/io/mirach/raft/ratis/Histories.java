@@ -1,10 +1,8 @@
 package io.mirach.raft.ratis;
 
 import io.mirach.raft.ratis.peer.History;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.util.UUID;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -13,31 +11,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The histories of one host's replicas; finds those that were outvoted. Thread-safe. */
-final class Histories implements History.Source, AutoCloseable {
+final class Histories implements History.Source {
     private static final Logger LOG = LoggerFactory.getLogger(Histories.class);
     private static final long TEND_SECONDS = 1;
 
     private final RatisGroups groups;
     private final LongSupplier nanoTime;
     private final Consumer<RatisGroup<?>> outvoted;
-    private final ScheduledExecutorService thread;
 
     /**
      * @param outvoted told, maybe more than once, of a replica that has to give way
      */
-    Histories(
-            String name,
-            RatisGroups groups,
-            LongSupplier nanoTime,
-            Consumer<RatisGroup<?>> outvoted) {
+    Histories(RatisGroups groups, LongSupplier nanoTime, Consumer<RatisGroup<?>> outvoted) {
         this.groups = groups;
         this.nanoTime = nanoTime;
         this.outvoted = outvoted;
-        this.thread =
-                Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory(name, true));
     }
 
-    void start() {
+    void start(ScheduledExecutorService thread) {
         thread.scheduleWithFixedDelay(this::tend, TEND_SECONDS, TEND_SECONDS, TimeUnit.SECONDS);
     }
 
@@ -82,10 +73,5 @@ final class Histories implements History.Source, AutoCloseable {
                                 outvoted.accept(group);
                             }
                         });
-    }
-
-    @Override
-    public void close() {
-        thread.shutdown();
     }
 }

@@ -27,8 +27,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
@@ -57,8 +55,7 @@ public final class RatisHost implements RaftHost {
     private final BackfillListener backfillListener;
     private final LeaseTimer timer;
     private final LeaseKeeper leases;
-    private final ExecutorService management;
-    private final ExecutorService checkpoints;
+    private final HostThreads threads;
     private final RatisGroups groups;
     private final Histories histories;
     private final VoteGuard guard;
@@ -87,25 +84,14 @@ public final class RatisHost implements RaftHost {
                         timer,
                         config.readLease(),
                         config.readLeaseInterval());
-        this.management = executor("mirach-groups-" + shortId);
-        this.checkpoints = executor("mirach-checkpoint-" + shortId);
+        this.threads = HostThreads.of(shortId);
         this.groups = new RatisGroups(replicas, stateMachines, this::now, new ServedHere());
         this.guard =
                 new VoteGuard(
                         config.storageDir(),
                         this::failed,
                         new GuardedReplicas(groups, timer, config));
-        this.histories =
-                new Histories("mirach-history-" + shortId, groups, timer::nanoTime, this::outvoted);
-    }
-
-    private static ExecutorService executor(String name) {
-        return Executors.newSingleThreadExecutor(
-                task -> {
-                    Thread thread = new Thread(task, name);
-                    thread.setDaemon(true);
-                    return thread;
-                });
+        this.histories = new Histories(groups, timer::nanoTime, this::outvoted);
     }
 
     private Instant now() {
@@ -195,7 +181,7 @@ public final class RatisHost implements RaftHost {
         server.start();
         groups.serve(server);
         leases.start();
-        histories.start();
+        histories.start(threads.histories());
         timer.schedule(this::watch, WATCH_INTERVAL_NANOS);
     }
 
@@ -312,18 +298,19 @@ public final class RatisHost implements RaftHost {
     private CompletableFuture<Void> manage(GroupTask task) {
         CompletableFuture<Void> done = new CompletableFuture<>();
         try {
-            management.execute(
-                    () -> {
-                        try {
-                            if (abandoned) {
-                                throw new IOException("the disk was given up");
-                            }
-                            task.run();
-                            done.complete(null);
-                        } catch (Throwable t) {
-                            done.completeExceptionally(t);
-                        }
-                    });
+            threads.management()
+                    .execute(
+                            () -> {
+                                try {
+                                    if (abandoned) {
+                                        throw new IOException("the disk was given up");
+                                    }
+                                    task.run();
+                                    done.complete(null);
+                                } catch (Throwable t) {
+                                    done.completeExceptionally(t);
+                                }
+                            });
         } catch (RejectedExecutionException e) {
             done.completeExceptionally(new IOException("the Raft host is closed", e));
         }
@@ -420,8 +407,8 @@ public final class RatisHost implements RaftHost {
         }
         groups.beginClose();
         config.memory().hostClosed(config.peerId());
-        management.shutdown();
-        histories.close();
+        threads.management().shutdown();
+        threads.histories().shutdown();
         if (server != null) {
             try {
                 server.close();
@@ -430,10 +417,11 @@ public final class RatisHost implements RaftHost {
             }
         }
         groups.endClose();
-        checkpoints.shutdown();
+        threads.checkpoints().shutdown();
         leases.close();
         timer.close();
         SyncTimes.forget(serverId());
+        threads.awaitEnd();
     }
 
     /** What groups see of their host. */
@@ -463,7 +451,7 @@ public final class RatisHost implements RaftHost {
 
         @Override
         public Executor checkpoints() {
-            return checkpoints;
+            return threads.checkpoints();
         }
 
         @Override

@@ -7,6 +7,8 @@ import io.mirach.raft.LogSpace;
 import io.mirach.raft.RaftHostConfig;
 import java.nio.file.Path;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -18,11 +20,15 @@ class LogSpaceIT implements LogSpace {
 
     @TempDir Path directory;
     private final AtomicInteger refusals = new AtomicInteger();
+    private volatile Runnable beforePurge = () -> {};
     private volatile boolean full;
     private volatile long shareBytes = Long.MAX_VALUE;
 
     @Override
     public long shareBytes() {
+        if (Thread.currentThread().getName().startsWith("mirach-checkpoint")) {
+            beforePurge.run();
+        }
         return shareBytes;
     }
 
@@ -89,5 +95,23 @@ class LogSpaceIT implements LogSpace {
             await().atMost(TestCluster.PATIENCE)
                     .until(() -> node.log(group).status().logBytes() < 17 * MIB);
         }
+    }
+
+    @Test
+    void closingWaitsForAPurgeUnderWay() {
+        CompletableFuture<Void> purging = new CompletableFuture<>();
+        CompletableFuture<String> endedFirst = new CompletableFuture<>();
+        beforePurge =
+                () -> {
+                    purging.complete(null);
+                    endedFirst.completeOnTimeout("purge", 2, TimeUnit.SECONDS).join();
+                };
+        shareBytes = MIB;
+        try (TestCluster cluster = new TestCluster(directory, 1, this::onThisDisk)) {
+            cluster.write(cluster.createGroup(), "x".repeat(MIB));
+            TestCluster.get(purging);
+        }
+        endedFirst.complete("close");
+        assertThat(endedFirst).isCompletedWithValue("purge");
     }
 }
