@@ -301,5 +301,6 @@ final class PeerRpc implements RaftServerRpc {
         askingLoop.submit(() -> links.values().forEach(PeerLink::close)).awaitUninterruptibly();
         loops.shutdownGracefully(0, CLOSE_SECONDS, TimeUnit.SECONDS)
                 .awaitUninterruptibly(CLOSE_SECONDS, TimeUnit.SECONDS);
+        server.awaitEnd(CLOSE_SECONDS);
     }
 }

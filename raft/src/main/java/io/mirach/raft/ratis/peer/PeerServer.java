@@ -157,6 +157,17 @@ final class PeerServer {
         threads.shutdownNow();
     }
 
+    /** Waits for the requests that {@link #close} has interrupted: a vote changes files. */
+    void awaitEnd(long seconds) {
+        try {
+            if (!threads.awaitTermination(seconds, TimeUnit.SECONDS)) {
+                LOG.warn("A closed Raft host still works on a peer's request");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
     private final class Connection extends FrameReader {
         private Channel channel;
         private FrameWriter writer;
