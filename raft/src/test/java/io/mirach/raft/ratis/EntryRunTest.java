@@ -58,6 +58,7 @@ class EntryRunTest {
     void aConfigurationOvertakesNoEntry() {
         configuration = 2;
         handOver(1, 0, 1);
+        assertThat(runs).containsExactly(List.of(0L, 1L));
         follower.notifyTermIndexUpdated(1, 2);
         handOver(1, 3);
         assertThat(runs).containsExactly(List.of(0L, 1L), List.of(3L));
