@@ -240,7 +240,8 @@ final class BackupRoutes {
                 .body(StandbyRequest.class)
                 .answers(
                         StandbyView.class,
-                        (admin, request, body) -> admin.followerAdmin().createStandby(body));
+                        (admin, request, body) ->
+                                admin.followerAdmin().standbys().createStandby(body));
         routes.post(BackupPaths.PROMOTE, Permission.MAINTAIN)
                 .named("promoteStandby", "Open a standby's volumes, with chains of their own")
                 .destroys()
@@ -248,10 +249,16 @@ final class BackupRoutes {
                 .answers(
                         PromotionView.class,
                         (admin, request, body) ->
-                                admin.followerAdmin().promote(number(request, "id"), body));
+                                admin.followerAdmin()
+                                        .standbys()
+                                        .promote(number(request, "id"), body));
         routes.delete(BackupPaths.STANDBY, Permission.MAINTAIN)
                 .named("stopStandby", "Open a standby's volumes without chains")
-                .does((admin, request) -> admin.followerAdmin().stopStandby(number(request, "id")));
+                .does(
+                        (admin, request) ->
+                                admin.followerAdmin()
+                                        .standbys()
+                                        .stopStandby(number(request, "id")));
         routes.post(BackupPaths.DEMOTION, Permission.MAINTAIN)
                 .named("demoteVolume", "Close a volume, and order its last backup")
                 .lists(
