@@ -29,11 +29,19 @@ public final class Pace implements AutoCloseable {
     private final Budget parts = new Budget(PARTS);
     private final Budget readers = new Budget(READERS);
     private final Deque<SoftReference<byte[]>> spare = new ConcurrentLinkedDeque<>();
-    private final ExecutorService threads =
-            Executors.newCachedThreadPool(new DefaultThreadFactory("backup-part", true));
+    private final ExecutorService threads;
 
     /** The rates count blocks before compression; 0 is no limit. */
     public Pace(long backupBytesPerSecond, long restoreBytesPerSecond) {
+        this(
+                backupBytesPerSecond,
+                restoreBytesPerSecond,
+                Executors.newCachedThreadPool(new DefaultThreadFactory("backup-part", true)));
+    }
+
+    /** Owns the threads, which must begin each task at once. */
+    public Pace(long backupBytesPerSecond, long restoreBytesPerSecond, ExecutorService threads) {
+        this.threads = threads;
         backup = new Rate(backupBytesPerSecond);
         restore = new Rate(restoreBytesPerSecond);
     }

@@ -40,15 +40,18 @@ public final class BackupWorker implements AutoCloseable {
     private final LeaderLink leader;
     private final Workshop shop;
     private final Clock clock;
-    private final ThreadFactory threads = new DefaultThreadFactory("backup", true);
+    private final ThreadFactory threads;
     private final Map<RunningJob, Thread> running = new ConcurrentHashMap<>();
-    private final Thread asking = threads.newThread(this::ask);
+    private final Thread asking;
 
-    private BackupWorker(String name, LeaderLink leader, Workshop shop, Clock clock) {
+    BackupWorker(
+            String name, LeaderLink leader, Workshop shop, Clock clock, ThreadFactory threads) {
         this.name = name;
         this.leader = leader;
         this.shop = shop;
         this.clock = clock;
+        this.threads = threads;
+        this.asking = threads.newThread(this::ask);
     }
 
     /**
@@ -69,14 +72,18 @@ public final class BackupWorker implements AutoCloseable {
                                 host + JobStep.Claimed.HOST_MARK,
                                 UUID.randomUUID().toString())
                         .with(credentials);
-        BackupWorker worker =
-                new BackupWorker(
+        return new BackupWorker(
                         name,
                         new LeaderLink(nodes, credentials),
                         new Workshop(config, client),
-                        clock);
-        worker.asking.start();
-        return worker;
+                        clock,
+                        new DefaultThreadFactory("backup", true))
+                .start();
+    }
+
+    BackupWorker start() {
+        asking.start();
+        return this;
     }
 
     private void ask() {

@@ -10,19 +10,21 @@ import io.mirach.admin.backup.work.WorkView;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.HttpEndpoint;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.tls.Credentials;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** A worker's calls to the meta leader. It stays with a node that answers. Thread-safe; blocks. */
-final class LeaderLink {
+/**
+ * A worker's calls to the meta leader, which a simulation overrides. It stays with a node that
+ * answers. Thread-safe; blocks.
+ */
+class LeaderLink {
     // Well below the silence after which others get this worker's jobs.
     private static final Duration TIMEOUT = Duration.ofSeconds(12);
 
@@ -78,6 +80,9 @@ final class LeaderLink {
     }
 
     static void pause(Duration time) throws InterruptedException {
-        new CountDownLatch(1).await(time.toMillis(), TimeUnit.MILLISECONDS);
+        Scheduler.pause(time.toNanos());
+        if (Thread.interrupted()) {
+            throw new InterruptedException();
+        }
     }
 }

@@ -22,8 +22,8 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** What the jobs of a worker share. Thread-safe; blocks. */
-final class Workshop implements AutoCloseable {
+/** What the jobs of a worker share. A simulation overrides its I/O. Thread-safe; blocks. */
+class Workshop implements AutoCloseable {
     private static final int KEY_BYTES = 32;
     private static final SecureRandom RANDOM = new SecureRandom();
 
