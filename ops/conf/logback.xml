@@ -7,7 +7,7 @@
     <target>System.err</target>
     <filter class="io.mirach.ops.logging.EverydayRaftFailures"/>
     <encoder>
-      <pattern>%d{yyyy-MM-dd HH:mm:ss.SSS} %-5level %printable([%.20thread] %logger{0}: %msg){}%n%printableTrace{8}</pattern>
+      <pattern>%d{yyyy-MM-dd HH:mm:ss.SSSXXX} %-5level %printable([%.20thread] %logger{0}: %msg){}%n%printableTrace{8}</pattern>
     </encoder>
   </appender>
   <logger name="org.apache.ratis" level="WARN"/>

@@ -1,6 +1,7 @@
 package io.mirach.cli;
 
 import java.time.Duration;
+import java.time.ZoneId;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
@@ -11,6 +12,11 @@ public interface CliClock {
 
     /** Wall clock, milliseconds since 1970. */
     long currentTimeMs();
+
+    /** The user's time zone. */
+    default ZoneId zone() {
+        return ZoneId.systemDefault();
+    }
 
     /** Returns after the time has passed. */
     void pause(Duration time) throws InterruptedException;

@@ -1,9 +1,12 @@
 package io.mirach.cli;
 
 import java.time.Duration;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
 
 /** Time that passes only when somebody waits. Confined to the test's thread. */
 final class FakeClock implements CliClock {
+    ZoneId zone = ZoneOffset.UTC;
     private long nanos = 1;
 
     /** Pauses left before the waiting thread is interrupted, as by Ctrl-C. */
@@ -25,5 +28,10 @@ final class FakeClock implements CliClock {
             throw new InterruptedException("Ctrl-C");
         }
         nanos += time.toNanos();
+    }
+
+    @Override
+    public ZoneId zone() {
+        return zone;
     }
 }

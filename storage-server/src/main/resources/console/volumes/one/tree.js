@@ -86,6 +86,6 @@ function nameOf({ kind, name, trashed, scheduled, protection }) {
     span(name),
     scheduled && chip("scheduled"),
     protection.untilTakenAway && chip("protected"),
-    protection.lockedUntilMs > Date.now() && chip(`locked until ${localTime(protection.lockedUntilMs).slice(0, 10)}`),
+    protection.lockedUntilMs > Date.now() && chip(`locked until ${localTime(protection.lockedUntilMs, false)}`),
   );
 }

@@ -15,7 +15,6 @@ import io.mirach.admin.pool.PoolClient;
 import io.mirach.cli.ByteSize;
 import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.ExitCode;
-import io.mirach.cli.MirachCommand;
 import io.mirach.cli.Moment;
 import io.mirach.cli.PoolName;
 import io.mirach.cli.Wording;
@@ -128,8 +127,7 @@ final class BackupRestoreCommand extends ChangeCommand {
 
     @Override
     public Integer call() throws InterruptedException {
-        long nowMs = MirachCommand.contextOf(spec).clock().currentTimeMs();
-        atMs = at.map(text -> Moment.pastMs("--at", text, nowMs));
+        atMs = at.map(text -> Moment.of(() -> spec).pastMs("--at", text));
         Arguments.require(
                 at.isEmpty() || number.isEmpty(),
                 "--at and --number both name a backup",

@@ -70,6 +70,7 @@ final class EventsCommand extends ReadCommand<List<ClusterEvent>> {
             description = "Show only the newest COUNT events; default: 50, or all with --since.")
     Optional<Integer> limit = Optional.empty();
 
+    private final Moment moments = Moment.of(() -> spec);
     private boolean hasOlder;
 
     private int wanted() {
@@ -80,8 +81,8 @@ final class EventsCommand extends ReadCommand<List<ClusterEvent>> {
         if (wanted() < 1) {
             throw new MirachException(ErrorCode.INVALID_ARGUMENT, "--limit must be at least 1");
         }
-        Optional<Long> sinceMs = since.map(text -> Moment.pastMs("--since", text, nowMs()));
-        Optional<Long> untilMs = until.map(text -> Moment.pastMs("--until", text, nowMs()));
+        Optional<Long> sinceMs = since.map(text -> moments.pastMs("--since", text));
+        Optional<Long> untilMs = until.map(text -> moments.pastMs("--until", text));
         if (sinceMs.orElse(Long.MIN_VALUE) > untilMs.orElse(Long.MAX_VALUE)) {
             throw new MirachException(ErrorCode.INVALID_ARGUMENT, "--since is later than --until");
         }

@@ -61,6 +61,8 @@ final class SnapshotProtectCommand extends ChangeCommand {
     @Option(names = "--off", description = "Remove the protection.")
     boolean off;
 
+    private final Moment moments = Moment.of(() -> spec);
+
     private ProtectSnapshotRequest body() {
         if ((off ? 1 : 0) + (until.isPresent() ? 1 : 0) + (time.isPresent() ? 1 : 0) > 1) {
             throw new MirachException(
@@ -70,7 +72,7 @@ final class SnapshotProtectCommand extends ChangeCommand {
         }
         return new ProtectSnapshotRequest(
                 !off,
-                until.map(text -> Moment.parse("--until", text).toEpochMilli()),
+                until.map(text -> moments.dateMs("--until", text)),
                 time.map(text -> TimeSpan.parse("--for", text).toMillis()));
     }
 

@@ -6,7 +6,7 @@ import io.mirach.admin.RollbackRequest;
 import io.mirach.admin.VolumeAdminCalls;
 import io.mirach.admin.VolumeView;
 import io.mirach.cli.ChangeCommand;
-import io.mirach.cli.MirachCommand;
+import io.mirach.cli.Moment;
 import io.mirach.model.SnapshotName;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -68,8 +68,8 @@ final class SnapshotRollbackCommand extends ChangeCommand {
     /** From here on the snapshot is named. */
     private void choose(AdminClient client) {
         if (to.isPresent()) {
-            long now = MirachCommand.contextOf(spec).clock().currentTimeMs();
-            name = TimeTravel.choose(client, name, "--to", to.get(), now).toString();
+            long atMs = Moment.of(() -> spec).pastMs("--to", to.get());
+            name = TimeTravel.choose(client, name, atMs).toString();
             to = Optional.empty();
         }
     }

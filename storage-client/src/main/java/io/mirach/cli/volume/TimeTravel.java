@@ -4,7 +4,6 @@ import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.Routes;
 import io.mirach.admin.SnapshotView;
-import io.mirach.cli.Moment;
 import io.mirach.cli.Wording;
 import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotName;
@@ -24,10 +23,8 @@ final class TimeTravel {
                         Routes.path(Routes.VOLUME_SNAPSHOTS, VolumeCommands.checkedName(volume))));
     }
 
-    /** The newest snapshot that is not from after the moment that an option names. */
-    static SnapshotName choose(
-            AdminClient client, String volume, String option, String text, long nowMs) {
-        long atMs = Moment.pastMs(option, text, nowMs);
+    /** The newest snapshot that is not from after that moment. */
+    static SnapshotName choose(AdminClient client, String volume, long atMs) {
         // From here on the name means this volume.
         client.volume(VolumeCommands.checkedName(volume));
         return newestAt(volume, client.snapshots(volume), atMs);

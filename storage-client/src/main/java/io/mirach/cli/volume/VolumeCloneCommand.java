@@ -7,7 +7,7 @@ import io.mirach.admin.VolumeAdminCalls;
 import io.mirach.admin.VolumeView;
 import io.mirach.cli.ByteSize;
 import io.mirach.cli.ChangeCommand;
-import io.mirach.cli.MirachCommand;
+import io.mirach.cli.Moment;
 import io.mirach.model.SnapshotName;
 import io.mirach.model.Volume;
 import io.mirach.protocol.ErrorCode;
@@ -94,8 +94,8 @@ final class VolumeCloneCommand extends ChangeCommand {
     /** From here on the snapshot is named. */
     private void choose(AdminClient client) {
         if (at.isPresent()) {
-            long now = MirachCommand.contextOf(spec).clock().currentTimeMs();
-            parent = TimeTravel.choose(client, parent, "--at", at.get(), now).toString();
+            long atMs = Moment.of(() -> spec).pastMs("--at", at.get());
+            parent = TimeTravel.choose(client, parent, atMs).toString();
             at = Optional.empty();
         }
     }

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mirach.admin.SnapshotView;
 import io.mirach.cli.CliOnFakeServer;
 import io.mirach.cli.CliRun;
-import io.mirach.cli.Moment;
 import io.mirach.model.Protection;
 import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotName;
@@ -15,11 +14,8 @@ import io.mirach.protocol.MirachException;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 class TimeTravelTest extends CliOnFakeServer {
-    private static final long NOW = 1_800_000_000_000L;
 
     private static SnapshotView at(long atMs, Snapshot.State state) {
         return new SnapshotView(
@@ -34,12 +30,6 @@ class TimeTravelTest extends CliOnFakeServer {
                 true,
                 Optional.empty(),
                 Optional.empty());
-    }
-
-    @ParameterizedTest
-    @CsvSource({"15m, 1799999100000", "2d, 1799827200000", "2027-01-15T07:00, 1799996400000"})
-    void momentsArePointsInTimeOrSoLongAgo(String text, long expected) {
-        assertThat(Moment.pastMs("--to", text, NOW)).isEqualTo(expected);
     }
 
     @Test
