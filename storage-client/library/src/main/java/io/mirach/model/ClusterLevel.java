@@ -53,6 +53,9 @@ public record ClusterLevel(int inForce, int required) {
     /** From this level on a volume's step is refused if a recovery precedes it in the log. */
     public static final int RECOVERY_GUARD = 5;
 
+    /** From this level on a reverted cluster continues its backups in new chains. */
+    public static final int REVERSIONS = 5;
+
     /** As programs tell it in their messages. Those of level 0 tell nothing. */
     public static final OptionalInt TOLD = OptionalInt.of(NEWEST);
 

@@ -15,6 +15,7 @@ import io.mirach.model.backup.Region;
 import io.mirach.model.backup.WrappedChainKey;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,6 +33,8 @@ final class BackingUp {
     private final Workshop shop;
     private final RunningJob running;
     private final BackupJob.BackUp job;
+    // Not the attempt's number, which a reverted cluster gives out again. Exact in any JSON reader.
+    private final long partsId = Scheduler.randomId().getLeastSignificantBits() & ((1L << 53) - 1);
     private final List<Region> unlogged = new ArrayList<>();
     private long loggedNanos = System.nanoTime();
 
@@ -51,10 +54,15 @@ final class BackingUp {
                             .withRemedy("set the clocks of nodes and worker right"));
         }
         ObjectStore store = shop.checked(job.store());
+        UnknownBackups unknown = new UnknownBackups(store, running::log);
+        job.sources().forEach(source -> unknown.requireNone(source, job.complete()));
         List<PackedManifest> all = new ArrayList<>();
         for (BackupJob.Source source : job.sources()) {
             StoredChain chain = chain(store, source);
             Optional<Manifest> previous = source.base().map(base -> previous(chain, base));
+            if (!previous.map(Download::digestOf).equals(source.base().map(HeldBackup::digest))) {
+                throw unknown.differs(previous.orElseThrow().backup().id());
+            }
             List<Region> changed = new ArrayList<>(source.uploaded());
             if (!job.complete()) {
                 upload(chain, source, previous, changed);
@@ -64,7 +72,11 @@ final class BackingUp {
             all.add(new PackedManifest(chain, Manifest.after(previous, source.backup(), changed)));
         }
         running.log(new JobStep.Complete(job.schedule(), job.attempt()));
-        all.forEach(each -> each.chain().publish(each.unpack()));
+        for (PackedManifest each : all) {
+            if (!each.chain().publish(each.unpack())) {
+                throw unknown.differs(each.backup().id());
+            }
+        }
         running.log(
                 new JobStep.Published(
                         job.schedule(),
@@ -135,7 +147,7 @@ final class BackingUp {
         Upload.Order order =
                 new Upload.Order(
                         source.backup(),
-                        job.attempt(),
+                        partsId,
                         running.open(source.volume(), source.snapshot()),
                         base,
                         Set.copyOf(source.rewrite()),

@@ -2,7 +2,6 @@ package io.mirach.backup.worker;
 
 import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.admin.backup.work.JobStep;
-import io.mirach.backup.chain.Meter;
 import io.mirach.backup.chain.StoredChain;
 import io.mirach.backup.chain.Sweep;
 import io.mirach.backup.chain.Upload;
@@ -18,8 +17,9 @@ final class Chores {
     private Chores() {}
 
     /** Returns what is to be logged. */
-    static JobStep run(Workshop shop, Meter meter, BackupJob.Upkeep job) {
+    static JobStep run(Workshop shop, RunningJob running, BackupJob.Upkeep job) {
         ObjectStore store = shop.checked(job.store());
+        new UnknownBackups(store, running::log).requireNone(job);
         if (job.chore() == BackupJob.Chore.REMOVE) {
             return done(job, StoredChain.remove(store, job.chain()) ? 1 : 0, Set.of(), Set.of());
         }
@@ -41,7 +41,7 @@ final class Chores {
             default -> {
                 // Backups never read it, and a restore cannot do without.
                 putKey(chain, key, job);
-                Verification verification = new Verification(chain, shop.pace(), meter);
+                Verification verification = new Verification(chain, shop.pace(), running);
                 Verification.Damage damage =
                         job.chore() == BackupJob.Chore.VERIFY
                                 ? verification.whole(job.number(), job.backups())

@@ -7,6 +7,7 @@ import io.mirach.admin.backup.work.JobStep;
 import io.mirach.admin.backup.work.WorkRequest;
 import io.mirach.admin.backup.work.WorkView;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.backup.Problem;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.scheduler.Scheduler;
@@ -166,7 +167,7 @@ public final class Dispatch {
                         new BackupCommand(
                                 new BackupChange.Reported(
                                         report.worker(),
-                                        report.step().get(),
+                                        logged(report.step().get()),
                                         time.nowMs(),
                                         time.expires())))
                 .thenApply(MetaReply::orThrow)
@@ -185,5 +186,12 @@ public final class Dispatch {
                                                 "");
                             }
                         });
+    }
+
+    private JobStep logged(JobStep step) {
+        return step instanceof JobStep.Complete done
+                        && meta.state().level().inForce() >= ClusterLevel.REVERSIONS
+                ? new JobStep.Decided(done.schedule(), done.attempt())
+                : step;
     }
 }

@@ -1,7 +1,6 @@
 package io.mirach.server.metadata;
 
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.VolumeOptions;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.metadata.backup.BackupChange;
@@ -13,7 +12,7 @@ public record BackupCommand(BackupChange change) implements MetaCommand {
         // A backup may come from a cluster of a higher level.
         return CommandParts.of(this, VolumeOptions.class).stream()
                 .mapToInt(VolumeOptions::level)
-                .reduce(ClusterLevel.BACKUPS, Math::max);
+                .reduce(change.level(), Math::max);
     }
 
     @Override

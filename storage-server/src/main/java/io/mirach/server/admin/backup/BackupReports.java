@@ -115,6 +115,15 @@ public final class BackupReports {
         return schedules.flatMap(schedule -> schedule.chains().stream()).map(this::chain).toList();
     }
 
+    /** The chains in which backups that the cluster does not remember were found since then. */
+    public Set<UUID> revertedSince(long sinceMs) {
+        return visibleChains()
+                .filter(chain -> chain.phase() == Chain.Phase.FROZEN)
+                .filter(chain -> chain.revertedAtMs().filter(atMs -> atMs > sinceMs).isPresent())
+                .map(Chain::id)
+                .collect(Collectors.toSet());
+    }
+
     /** The chains that get no backups until a recovery is ended. */
     public Set<UUID> paused() {
         return backups.schedules().values().stream()

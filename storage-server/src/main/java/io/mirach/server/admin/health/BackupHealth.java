@@ -12,6 +12,7 @@ import io.mirach.admin.backup.StandbyView;
 import io.mirach.model.backup.Problem;
 import io.mirach.server.admin.backup.BackupReports;
 import io.mirach.server.telemetry.BackupAges;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -30,12 +31,14 @@ public record BackupHealth(
         BackupSummaryView summary,
         List<ChainView> chains,
         Set<UUID> paused,
+        Set<UUID> reverted,
         List<RestoreView> restores,
         List<StandbyView> standbys,
         boolean lacksWorker,
         long nowMs) {
     private static final int MAX_ITEMS = 20;
     private static final int MAX_CAUSES = 5;
+    private static final long REVERTED_WARNING_MS = Duration.ofDays(7).toMillis();
 
     private record Finding(String detail, String remedy) {}
 
@@ -58,6 +61,7 @@ public record BackupHealth(
                 reports.summary(),
                 reports.chains(),
                 reports.paused(),
+                reports.revertedSince(nowMs - REVERTED_WARNING_MS),
                 reports.restores(),
                 reports.standbys(),
                 reports.lacksWorker(),
@@ -72,6 +76,11 @@ public record BackupHealth(
                                 scheduled()
                                         .filter(chain -> chain.successor().isPresent())
                                         .map(BackupHealth::split)),
+                        reason(
+                                "CLUSTER_REVERTED",
+                                chains.stream()
+                                        .filter(chain -> reverted.contains(chain.id()))
+                                        .map(BackupHealth::reversion)),
                         reason("NO_BACKUP_WORKER", missingWorker()),
                         reason(
                                 "BACKUPS_PAUSED",
@@ -247,6 +256,14 @@ public record BackupHealth(
                                                 + "; older backups do not expire, and standbys keep the last one",
                                         why.remedy()))
                 .stream();
+    }
+
+    private static Finding reversion(ChainView chain) {
+        return new Finding(
+                "store %s has backups of %s that this cluster does not remember, in chain %s: the cluster was reverted or cloned, and may have lost writes"
+                        .formatted(chain.store(), chain.volume(), chain.id()),
+                "that chain is preserved; to get its newest data: mirach backup restore %s/%s NEW"
+                        .formatted(chain.store(), chain.id()));
     }
 
     private static Finding split(ChainView chain) {

@@ -3,6 +3,7 @@ package io.mirach.server.metadata.backup;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.mirach.admin.backup.work.JobStep;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.VolumeId;
 import io.mirach.model.backup.Backup;
@@ -43,6 +44,10 @@ import java.util.UUID;
 public sealed interface BackupChange {
     /** Returns the reply's id, or 0. */
     long applyTo(Edit edit);
+
+    default int level() {
+        return ClusterLevel.BACKUPS;
+    }
 
     /**
      * A volume that is to get a backup's content.
@@ -240,6 +245,11 @@ public sealed interface BackupChange {
     record Reported(String worker, JobStep step, long atMs, boolean expires)
             implements BackupChange {
         @Override
+        public int level() {
+            return step.level();
+        }
+
+        @Override
         public long applyTo(Edit edit) {
             if (step instanceof JobStep.Wrapped done) {
                 KeyChanges.wrapped(edit, done);
@@ -247,6 +257,10 @@ public sealed interface BackupChange {
                 RunChanges.uploaded(edit, done);
             } else if (step instanceof JobStep.Complete done) {
                 RunChanges.complete(edit, done);
+            } else if (step instanceof JobStep.Decided done) {
+                Reversion.decided(edit, done);
+            } else if (step instanceof JobStep.Unexpected found) {
+                Reversion.unexpected(edit, found, atMs);
             } else if (step instanceof JobStep.Published done) {
                 RunChanges.published(edit, done, expires);
             } else if (step instanceof JobStep.Abandoned done) {

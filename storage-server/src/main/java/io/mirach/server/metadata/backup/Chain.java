@@ -22,6 +22,8 @@ import java.util.stream.Stream;
  *
  * @param name of the volume, now or at last
  * @param lastNumber that a backup was begun with
+ * @param decided the highest number whose manifest the cluster may have written; from level 5 on
+ * @param revertedAtMs when the store was found to have backups that the cluster does not remember
  * @param kept the oldest first
  * @param base what the next backup builds on
  * @param rewrite regions that the next backup writes whole
@@ -38,6 +40,8 @@ public record Chain(
         Phase phase,
         Optional<WrappedChainKey> key,
         long lastNumber,
+        Optional<Long> decided,
+        Optional<Long> revertedAtMs,
         List<Kept> kept,
         Optional<HeldBackup> base,
         List<Integer> rewrite,
@@ -50,7 +54,9 @@ public record Chain(
     public enum Phase {
         SCHEDULED,
         ENDED,
-        /** The meta group was recovered, so {@code kept} may be out of date: no upkeep. */
+        /**
+         * The meta group was recovered or reverted, so {@code kept} may be out of date: no upkeep.
+         */
         FROZEN,
         REMOVING
     }
@@ -118,6 +124,8 @@ public record Chain(
                 Phase.SCHEDULED,
                 Optional.empty(),
                 0,
+                Optional.empty(),
+                Optional.empty(),
                 List.of(),
                 Optional.empty(),
                 List.of(),
@@ -163,6 +171,8 @@ public record Chain(
         Phase phase;
         Optional<WrappedChainKey> key;
         long lastNumber;
+        Optional<Long> decided;
+        Optional<Long> revertedAtMs;
         final List<Kept> kept;
         Optional<HeldBackup> base;
         final Set<Integer> rewrite;
@@ -177,6 +187,8 @@ public record Chain(
             phase = chain.phase;
             key = chain.key;
             lastNumber = chain.lastNumber;
+            decided = chain.decided;
+            revertedAtMs = chain.revertedAtMs;
             kept = new ArrayList<>(chain.kept);
             base = chain.base;
             rewrite = new TreeSet<>(chain.rewrite);
@@ -205,6 +217,10 @@ public record Chain(
         }
 
         void remove() {
+            // A frozen chain goes as a whole, with the backups that the cluster does not remember.
+            if (phase == Phase.FROZEN) {
+                decided = Optional.empty();
+            }
             phase = Phase.REMOVING;
             key = Optional.empty();
             kept.clear();
@@ -227,6 +243,8 @@ public record Chain(
                 d.phase,
                 d.key,
                 d.lastNumber,
+                d.decided,
+                d.revertedAtMs,
                 List.copyOf(d.kept),
                 d.base,
                 List.copyOf(d.rewrite),

@@ -133,7 +133,7 @@ final class ChainChanges {
             throw Edit.conflict(
                     "this chain of "
                             + chain.name()
-                            + " is from before the meta group was recovered",
+                            + " is from before the meta group was recovered or reverted",
                     "it can be restored from, and removed as a whole");
         }
         return chain;

@@ -79,7 +79,7 @@ final class RunChanges {
         }
     }
 
-    /** Each is given out once, since the names of objects hold it. */
+    /** Each is given out once, since it fences earlier workers. */
     static long attempt(Edit edit, long id, long last, String worker) {
         Schedule schedule = running(edit, id, last);
         Schedule.Run run = schedule.run().orElseThrow();

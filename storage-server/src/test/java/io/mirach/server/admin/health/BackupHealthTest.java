@@ -42,12 +42,14 @@ class BackupHealthTest {
     private final List<StandbyView> standbys = new ArrayList<>();
 
     private Set<UUID> paused = Set.of();
+    private Set<UUID> reverted = Set.of();
 
     private BackupHealth health() {
         return new BackupHealth(
                 new BackupSummaryView(workers, 1, 2, 7, standbys.size()),
                 chains,
                 paused,
+                reverted,
                 restores,
                 standbys,
                 workers.isEmpty(),
@@ -189,5 +191,14 @@ class BackupHealthTest {
                             "mirach_standby_age_seconds{store=\"paris\",volume=\"far\"} 90",
                             "mirach_volumes_without_backups 7");
         }
+    }
+
+    @Test
+    void aReversionNamesTheChainWithTheLostWrites() {
+        chain("db", "paris", State.ENDED, 90_000);
+        reverted = Set.of(ID);
+
+        assertThat(codes()).containsExactly("CLUSTER_REVERTED");
+        assertThat(health().reasons().get(0).remedy()).contains("restore paris/" + ID);
     }
 }

@@ -2,8 +2,10 @@ package io.mirach.admin.backup.work;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Epoch;
 import io.mirach.model.backup.Backup;
+import io.mirach.model.backup.BackupId;
 import io.mirach.model.backup.Problem;
 import io.mirach.model.backup.Region;
 import io.mirach.model.backup.Successor;
@@ -21,6 +23,8 @@ import java.util.UUID;
     @JsonSubTypes.Type(value = JobStep.Wrapped.class, name = "wrapped"),
     @JsonSubTypes.Type(value = JobStep.Uploaded.class, name = "uploaded"),
     @JsonSubTypes.Type(value = JobStep.Complete.class, name = "complete"),
+    @JsonSubTypes.Type(value = JobStep.Decided.class, name = "decided"),
+    @JsonSubTypes.Type(value = JobStep.Unexpected.class, name = "unexpected"),
     @JsonSubTypes.Type(value = JobStep.Published.class, name = "published"),
     @JsonSubTypes.Type(value = JobStep.Abandoned.class, name = "abandoned"),
     @JsonSubTypes.Type(value = JobStep.ChoreDone.class, name = "chore-done"),
@@ -29,6 +33,11 @@ import java.util.UUID;
     @JsonSubTypes.Type(value = JobStep.Unrestorable.class, name = "unrestorable")
 })
 public sealed interface JobStep {
+    /** The lowest cluster level that can log it. */
+    default int level() {
+        return ClusterLevel.BACKUPS;
+    }
+
     /** A chain's first key is logged before it is stored, and only one is ever accepted. */
     record Wrapped(UUID chain, WrappedChainKey key) implements JobStep {}
 
@@ -37,6 +46,28 @@ public sealed interface JobStep {
 
     /** From here on the manifests are decided. */
     record Complete(long schedule, long attempt) implements JobStep {}
+
+    /** What the leader logs for {@link Complete} from level 5 on. */
+    record Decided(long schedule, long attempt) implements JobStep {
+        @Override
+        public int level() {
+            return ClusterLevel.REVERSIONS;
+        }
+    }
+
+    /**
+     * The store has a backup that the job does not know. Refused with FENCED if the cluster knows
+     * it.
+     *
+     * @param differs whether the job knows the number, but other content
+     * @param seed for the ids of new chains
+     */
+    record Unexpected(BackupId backup, boolean differs, UUID seed) implements JobStep {
+        @Override
+        public int level() {
+            return ClusterLevel.REVERSIONS;
+        }
+    }
 
     /**
      * @param manifests in the order of the job's sources
