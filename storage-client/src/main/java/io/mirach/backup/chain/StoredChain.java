@@ -165,17 +165,19 @@ public final class StoredChain {
                                         "chain " + id() + " has no backup " + number));
     }
 
-    /** False if the store has another backup of that number, which stays. */
-    public boolean publish(Manifest manifest) {
+    /** Whether the store has a readable backup of that number with other content. */
+    public boolean holdsOther(Manifest manifest) {
+        return !ifSound(() -> manifest(manifest.backup().id().number()))
+                .orElse(manifest)
+                .equals(manifest);
+    }
+
+    public void publish(Manifest manifest) {
         Backup backup = manifest.backup();
         if (!backup.id().chain().equals(id())) {
             throw new IllegalArgumentException(backup.id() + " is not of chain " + id());
         }
-        if (!ifSound(() -> manifest(backup.id().number())).orElse(manifest).equals(manifest)) {
-            return false;
-        }
         putJson(names.manifest(backup.id().number()), manifest, backup.lockedUntilMs());
-        return true;
     }
 
     /** False if it is locked. */

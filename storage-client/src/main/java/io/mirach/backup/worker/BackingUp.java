@@ -73,9 +73,11 @@ final class BackingUp {
         }
         running.log(new JobStep.Complete(job.schedule(), job.attempt()));
         for (PackedManifest each : all) {
-            if (!each.chain().publish(each.unpack())) {
+            Manifest manifest = each.unpack();
+            if (job.complete() && each.chain().holdsOther(manifest)) {
                 throw unknown.differs(each.backup().id());
             }
+            each.chain().publish(manifest);
         }
         running.log(
                 new JobStep.Published(
