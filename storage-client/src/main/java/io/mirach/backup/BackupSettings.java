@@ -8,6 +8,7 @@ import io.mirach.backup.key.TransitService;
 import io.mirach.backup.store.Deadline;
 import io.mirach.backup.store.DirectoryStore;
 import io.mirach.backup.store.ObjectStore;
+import io.mirach.backup.store.PatientStore;
 import io.mirach.backup.store.S3Address;
 import io.mirach.backup.store.S3Login;
 import io.mirach.backup.store.S3Store;
@@ -28,17 +29,22 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * How this process reaches backup stores and wrapping keys. Files with secrets are read at each
  * use, so they may be replaced at any time. Thread-safe.
  */
 public final class BackupSettings {
+    private static final Logger LOG = LoggerFactory.getLogger(BackupSettings.class);
+
     /** The section {@code backups} of a gateway's configuration. */
     public record Content(
             @Nullable String keys,
@@ -247,6 +253,16 @@ public final class BackupSettings {
      * malformed address fails with INVALID_ARGUMENT.
      */
     public ObjectStore open(String storeName, String address) {
+        ObjectStore store = connect(storeName, address);
+        return store instanceof S3Store ? PatientStore.ofWorker(store, LOG::warn) : store;
+    }
+
+    /** The same for a command without a cluster, which also waits out outages and says so. */
+    public ObjectStore openDirectly(String address, Consumer<String> messages) {
+        return PatientStore.ofCommand(connect("store", address), messages);
+    }
+
+    private ObjectStore connect(String storeName, String address) {
         if (address.startsWith("/")) {
             return new DirectoryStore(Path.of(address));
         }

@@ -40,14 +40,17 @@ public final class Deadline {
         this.limit = limit;
     }
 
-    /** A call that is given up is interrupted, but may still take effect. */
+    /**
+     * A call that is given up is interrupted, but may still take effect. It fails with an
+     * InterruptedIOException.
+     */
     public <T> T call(Callable<T> call) throws IOException {
         long now = System.nanoTime();
         if (Thread.currentThread().isInterrupted()) {
             throw new InterruptedIOException("interrupted");
         }
         if (dueNanos.values().stream().filter(due -> now - due >= 0).count() >= MAX_OVERDUE) {
-            throw new IOException("earlier requests still hang");
+            throw new InterruptedIOException("earlier requests still hang");
         }
         Future<T> result =
                 THREADS.submit(
@@ -62,7 +65,7 @@ public final class Deadline {
         try {
             return result.get(limit.toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException late) {
-            throw new IOException("no answer within " + limit.toSeconds() + " s", late);
+            throw new InterruptedIOException("no answer within " + limit.toSeconds() + " s");
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("interrupted");

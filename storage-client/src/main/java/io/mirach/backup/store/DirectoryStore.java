@@ -4,6 +4,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -157,7 +158,12 @@ public final class DirectoryStore implements ObjectStore {
 
     @Override
     public <T> Optional<T> get(String name, Function<byte[], T> reader) {
-        return call("read " + name, () -> read(name)).map(reader);
+        return reading("read " + name, () -> read(name)).map(reader);
+    }
+
+    private <T> T reading(String what, Callable<T> request) {
+        return StoreFault.isolating(
+                () -> call(what, request), () -> call(what, () -> read(StoreIdentity.NAME)));
     }
 
     private Optional<byte[]> read(String name) throws IOException {
@@ -185,7 +191,8 @@ public final class DirectoryStore implements ObjectStore {
 
     @Override
     public List<String> list(String folder) {
-        return call("list " + folder, () -> namesUnder(root.resolve(ObjectNames.prefixOf(folder))));
+        return reading(
+                "list " + folder, () -> namesUnder(root.resolve(ObjectNames.prefixOf(folder))));
     }
 
     private List<String> namesUnder(Path folder) throws IOException {
@@ -206,7 +213,8 @@ public final class DirectoryStore implements ObjectStore {
                 "list its folders",
                 () ->
                         entries(root).stream()
-                                .filter(Files::isDirectory)
+                                // A folder whose attributes cannot be read must not vanish.
+                                .filter(entry -> Files.isDirectory(entry) || !Files.exists(entry))
                                 .map(folder -> folder.getFileName().toString())
                                 .toList());
     }
@@ -288,10 +296,14 @@ public final class DirectoryStore implements ObjectStore {
         String why = Deadline.why(failure);
         boolean refused =
                 failure instanceof AccessDeniedException || why.endsWith("Read-only file system");
+        StoreFault otherwise =
+                failure instanceof InterruptedIOException
+                        ? StoreFault.UNAVAILABLE
+                        : StoreFault.IO_ERROR;
         return new MirachException(
                         ErrorCode.STORE_FAILED,
                         "backup store " + root + ": cannot " + what + ": " + why,
-                        refused ? new Refusal(failure) : failure)
+                        (refused ? StoreFault.REFUSED : otherwise).of(failure))
                 .withRemedy(
                         refused
                                 ? "give the worker's user access to "

@@ -7,7 +7,9 @@ import java.util.function.Function;
 /**
  * Named, immutable objects. Names are paths with slashes. Thread-safe. Calls block, but end at a
  * deadline or an interrupt. A store that is out of reach, refuses or is full fails with a
- * MirachException of STORE_FAILED that has a remedy.
+ * MirachException of STORE_FAILED that has a remedy. An object or folder that stays unreadable
+ * while the store answers fails {@link #get} or {@link #list} with BACKUP_DAMAGED. {@link
+ * StoreFault} has the details.
  */
 public interface ObjectStore extends AutoCloseable {
     /** No object is larger. */

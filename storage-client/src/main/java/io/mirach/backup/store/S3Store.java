@@ -1,8 +1,11 @@
 package io.mirach.backup.store;
 
+import static io.mirach.backup.store.S3Errors.codeOf;
+import static io.mirach.backup.store.S3Errors.isAbsent;
+import static io.mirach.backup.store.S3Errors.isRefusal;
+
 import io.mirach.backup.store.S3Listing.Cursor;
 import io.mirach.backup.store.S3Listing.Version;
-import io.mirach.model.Printable;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.ByteArrayInputStream;
@@ -19,14 +22,12 @@ import java.util.Base64;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import javax.net.ssl.SSLException;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.sync.RequestBody;
@@ -80,6 +81,7 @@ public final class S3Store implements ObjectStore {
         try (Loan loan = new Loan(bytes, lengthBytes)) {
             call(
                     "write " + name,
+                    lockedUntilMs > 0 ? "s3:PutObject and s3:PutObjectRetention" : "s3:PutObject",
                     () ->
                             s3.putObject(
                                     request.build(),
@@ -148,7 +150,11 @@ public final class S3Store implements ObjectStore {
         } catch (MirachException failure) {
             unsound = ofOneVersion(failure);
         }
-        for (Version version : contents(name)) {
+        List<Version> versions = listing(() -> contents(name));
+        if (unsound != null && versions.size() == 1 && StoreFault.UNREADABLE.caused(unsound)) {
+            throw unsound;
+        }
+        for (Version version : versions) {
             try {
                 Optional<T> older = read(name, version.id()).map(reader);
                 if (older.isPresent()) {
@@ -167,16 +173,24 @@ public final class S3Store implements ObjectStore {
 
     /** Throws any other. A server refuses a version that is archived, or has somebody's own key. */
     private static MirachException ofOneVersion(MirachException failure) {
-        if (failure.code() != ErrorCode.BACKUP_DAMAGED && !Refusal.caused(failure)) {
+        if (failure.code() != ErrorCode.BACKUP_DAMAGED && !StoreFault.REFUSED.caused(failure)) {
             throw failure;
         }
         return failure;
     }
 
     private Optional<byte[]> read(String name, @Nullable String version) {
+        return name.equals(StoreIdentity.NAME)
+                ? fetch(name, version)
+                : StoreFault.isolating(
+                        () -> fetch(name, version), () -> fetch(StoreIdentity.NAME, null));
+    }
+
+    private Optional<byte[]> fetch(String name, @Nullable String version) {
         String key = keyOf(name);
         return call(
                 "read " + name,
+                version == null ? "s3:GetObject" : "s3:GetObjectVersion",
                 () -> {
                     try {
                         return Optional.of(
@@ -217,13 +231,19 @@ public final class S3Store implements ObjectStore {
 
     @Override
     public List<String> list(String folder) {
-        return names(
-                ObjectNames.prefixOf(folder),
-                null,
-                page ->
-                        page.versions().stream()
-                                .filter(version -> !version.marker())
-                                .map(Version::key));
+        return listing(
+                () ->
+                        names(
+                                ObjectNames.prefixOf(folder),
+                                null,
+                                page ->
+                                        page.versions().stream()
+                                                .filter(version -> !version.marker())
+                                                .map(Version::key)));
+    }
+
+    private <T> T listing(Supplier<T> request) {
+        return StoreFault.isolating(request, () -> versions(StoreIdentity.NAME));
     }
 
     @Override
@@ -262,14 +282,17 @@ public final class S3Store implements ObjectStore {
     private <T> List<T> listed(
             String prefix, @Nullable String delimiter, Function<S3Listing, Stream<T>> wanted) {
         String what = "list " + (prefix.isEmpty() ? "its objects" : prefix);
+        String permission = lacksVersions ? "s3:ListBucket" : "s3:ListBucketVersions";
         Set<T> found = new LinkedHashSet<>();
         Set<Cursor> seen = new HashSet<>();
         for (Optional<Cursor> next = Optional.of(Cursor.START); next.isPresent(); ) {
             Cursor from = next.get();
             if (!seen.add(from) || seen.size() > MAX_PAGES) {
-                throw failed(what, new IOException("the list does not end"));
+                throw S3Errors.failed(
+                        address, what, permission, new IOException("the list does not end"));
             }
-            S3Listing page = call(what, () -> page(address.prefix() + prefix, delimiter, from));
+            S3Listing page =
+                    call(what, permission, () -> page(address.prefix() + prefix, delimiter, from));
             wanted.apply(page).forEach(found::add);
             next = page.next();
         }
@@ -315,6 +338,7 @@ public final class S3Store implements ObjectStore {
         for (Version version : versions) {
             call(
                     "lock " + name,
+                    "s3:PutObjectRetention and s3:GetObjectRetention",
                     () -> {
                         try {
                             s3.putObjectRetention(
@@ -349,6 +373,7 @@ public final class S3Store implements ObjectStore {
             gone &=
                     call(
                             "delete " + name,
+                            version.id() == null ? "s3:DeleteObject" : "s3:DeleteObjectVersion",
                             () -> {
                                 try {
                                     s3.deleteObject(
@@ -397,72 +422,14 @@ public final class S3Store implements ObjectStore {
         return address.prefix() + ObjectNames.check(name);
     }
 
-    private <T> T call(String what, Callable<T> request) {
+    private <T> T call(String what, String permission, Callable<T> request) {
         try {
             return deadline.call(request);
         } catch (MirachException own) {
             throw own;
         } catch (IOException | RuntimeException failure) {
-            throw failed(what, failure);
+            throw S3Errors.failed(address, what, permission, failure);
         }
-    }
-
-    private MirachException failed(String what, Exception failure) {
-        String why = Deadline.why(failure);
-        String remedy =
-                "check that "
-                        + address.endpoint()
-                        + " runs, can be reached from here and has free space";
-        Throwable cause = failure;
-        if (failure instanceof S3Exception answer) {
-            why =
-                    (answer.statusCode()
-                                    + " "
-                                    + codeOf(answer)
-                                    + " "
-                                    + Objects.requireNonNullElse(
-                                            answer.awsErrorDetails().errorMessage(), ""))
-                            .strip();
-            if (codeOf(answer).equals("NoSuchBucket")) {
-                remedy =
-                        "create the bucket "
-                                + bucket
-                                + ", with object lock if backups are to be locked";
-            } else if (isRefusal(answer)) {
-                remedy =
-                        "check the credentials, their rights, the region, the bucket's quota and this machine's clock: see docs/backup-stores.md";
-                cause = new Refusal(failure);
-            }
-        } else if (failure.getCause() instanceof IOException network) {
-            why = Deadline.why(network);
-            if (network instanceof SSLException) {
-                remedy =
-                        "name the server's CA, or write s3+http:// if it has no TLS: see docs/backup-stores.md";
-            }
-        }
-        return new MirachException(
-                        ErrorCode.STORE_FAILED,
-                        "backup store "
-                                + address
-                                + ": cannot "
-                                + what
-                                + ": "
-                                + Printable.line(why.substring(0, Math.min(why.length(), 400))),
-                        cause)
-                .withRemedy(remedy);
-    }
-
-    private static boolean isRefusal(S3Exception answer) {
-        return Set.of(301, 400, 401, 403, 405, 409, 501).contains(answer.statusCode());
-    }
-
-    /** Not any 404, which may be a proxy's, or for the bucket. */
-    private static boolean isAbsent(S3Exception answer) {
-        return Set.of("NoSuchKey", "NoSuchVersion").contains(codeOf(answer));
-    }
-
-    private static String codeOf(S3Exception answer) {
-        return Objects.requireNonNullElse(answer.awsErrorDetails().errorCode(), "");
     }
 
     @Override

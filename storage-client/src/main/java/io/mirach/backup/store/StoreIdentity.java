@@ -74,7 +74,7 @@ public final class StoreIdentity {
             store.lock(test, untilMs);
             return true;
         } catch (MirachException failure) {
-            if (Refusal.caused(failure)) {
+            if (StoreFault.REFUSED.caused(failure)) {
                 return false;
             }
             throw failure;

@@ -8,9 +8,11 @@ import io.mirach.backup.store.ObjectStore;
 import io.mirach.backup.store.StoreIdentity;
 import io.mirach.cli.MirachCommand;
 import io.mirach.protocol.MirachException;
+import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** A backup store that this process reads itself, with the user's keys and credentials. */
@@ -25,12 +27,18 @@ record DirectStore(ObjectStore objects, KeyWrapper keys) implements AutoCloseabl
                         keyFolder.map(Path::toAbsolutePath),
                         MirachCommand.contextOf(spec).environment());
         KeyWrapper keys = settings.keys();
+        PrintWriter err = spec.commandLine().getErr();
+        Consumer<String> warn =
+                message -> {
+                    err.println("warning: " + message);
+                    err.flush();
+                };
         ObjectStore objects =
-                settings.open(
-                        "store",
+                settings.openDirectly(
                         address.contains("://")
                                 ? address
-                                : Path.of(address).toAbsolutePath().normalize().toString());
+                                : Path.of(address).toAbsolutePath().normalize().toString(),
+                        warn);
         try {
             StoreIdentity.read(objects);
         } catch (MirachException e) {

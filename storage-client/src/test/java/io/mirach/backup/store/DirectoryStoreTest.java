@@ -104,6 +104,14 @@ class DirectoryStoreTest {
     }
 
     @Test
+    void anUnreadableFileOrFolderIsDamage() throws IOException {
+        Files.createSymbolicLink(root.resolve("loop"), root.resolve("loop"));
+        fails(ErrorCode.BACKUP_DAMAGED, "cannot read", () -> store.get("loop/a", bytes -> bytes));
+        fails(ErrorCode.BACKUP_DAMAGED, "cannot list", () -> store.list("loop"));
+        assertThat(store.folders()).containsExactly("loop");
+    }
+
+    @Test
     void onlyOldDraftsAreCleared() throws IOException {
         Path old =
                 Files.setLastModifiedTime(

@@ -10,10 +10,14 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -76,6 +80,66 @@ class S3StoreTest {
         fails(ErrorCode.STORE_FAILED, "not a list", () -> store.list("a"));
         answers = request -> new Answer(200, "half", 4);
         fails(ErrorCode.STORE_FAILED, "cannot read a", () -> store.get("a", bytes -> bytes));
+    }
+
+    private void onlyObjectAGives(Supplier<Answer> answer) {
+        answers =
+                request ->
+                        request.startsWith("GET /bucket/a")
+                                ? answer.get()
+                                : list(
+                                        false,
+                                        "<Version><Key>a</Key><VersionId>1</VersionId></Version>");
+    }
+
+    @Test
+    void anObjectThatStaysUnreadableWhileTheStoreAnswersIsDamage() {
+        for (Answer bad :
+                List.of(
+                        error(503, "SlowDownRead"),
+                        error(403, "InvalidObjectState"),
+                        new Answer(200, "half", 4))) {
+            onlyObjectAGives(() -> bad);
+            fails(ErrorCode.BACKUP_DAMAGED, "cannot read a", () -> store.get("a", bytes -> bytes));
+        }
+    }
+
+    @Test
+    void anErrorThatPassesOrHitsAllObjectsIsNoDamage() {
+        AtomicInteger requests = new AtomicInteger();
+        onlyObjectAGives(
+                () ->
+                        requests.incrementAndGet() <= 3
+                                ? error(500, "InternalError")
+                                : new Answer(200, "ok", 0));
+        assertThat(store.get("a", bytes -> bytes.length)).contains(2);
+        answers =
+                request ->
+                        request.contains("versions") ? list(false, "") : error(403, "AccessDenied");
+        fails(ErrorCode.STORE_FAILED, "s3:GetObject", () -> store.get("a", bytes -> bytes));
+        answers = request -> error(403, "AccessDenied");
+        fails(ErrorCode.STORE_FAILED, "s3:ListBucketVersions", () -> store.list("a"));
+    }
+
+    @Test
+    void throttlingIsWaitedOutAndOutagesOnlyByACommandThatHasReachedTheStore() {
+        List<String> messages = new ArrayList<>();
+        Consumer<String> recover =
+                message -> {
+                    messages.add(message);
+                    onlyObjectAGives(() -> new Answer(200, "ok", 0));
+                };
+        ObjectStore worker = PatientStore.ofWorker(store, recover);
+        ObjectStore command = PatientStore.ofCommand(store, recover);
+        onlyObjectAGives(() -> error(503, "SlowDown"));
+        assertThat(worker.get("a", bytes -> bytes.length)).contains(2);
+
+        onlyObjectAGives(() -> error(503, "ServiceUnavailable"));
+        fails(ErrorCode.STORE_FAILED, "503", () -> worker.get("a", bytes -> bytes));
+        fails(ErrorCode.STORE_FAILED, "503", () -> command.get("a", bytes -> bytes));
+        command.folders();
+        assertThat(command.get("a", bytes -> bytes.length)).contains(2);
+        assertThat(messages).hasSize(2).allMatch(message -> message.contains("retrying"));
     }
 
     @Test
