@@ -507,6 +507,7 @@ export type ProjectUse = {
 export type Promotion = {
   volumes: StandbyMember[];
   caughtUp: boolean;
+  warnings: string[];
 };
 export type Protection = {
   untilTakenAway: boolean;

@@ -54,7 +54,7 @@ const promote = ({ id, volumes }) =>
         "This fails over to this site. The standby catches up if its store is reachable. Then replication stops, and its volumes can be attached.",
       plan: () => ({
         orders: [order(mirach("standby promote", [names[0]]), post(v1`/standbys/${id}/promote`, {}))],
-        loss: !volumes[0].holds?.last && {
+        loss: {
           name: names[0],
           text: "Stop the guests at the other site first. What they wrote after the newest backup will be missing here.",
         },
@@ -66,9 +66,10 @@ const promote = ({ id, volumes }) =>
 
 /** @param {unknown} answer */
 function promoted(answer) {
-  const { volumes, caughtUp } = /** @type {Promotion} */ (answer);
+  const { volumes, caughtUp, warnings } = /** @type {Promotion} */ (answer);
   return [
     ...volumes.map(({ volume, holds }) => holds && p(`${volume} holds the backup of ${localTime(holds.takenAtMs)}.`)),
     !caughtUp && p("It could not catch up, so the store may have newer backups."),
+    ...(warnings ?? []).map((warning) => p(`Warning: ${warning}.`)),
   ];
 }

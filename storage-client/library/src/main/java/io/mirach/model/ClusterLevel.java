@@ -38,6 +38,9 @@ public record ClusterLevel(int inForce, int required) {
     /** From this level on a follower can have its leaders' writes wait for its cleaner. */
     public static final int WRITES_WAIT = 5;
 
+    /** From this level on sites exchange marks about promotions and demotions between backups. */
+    public static final int HANDOVERS = 5;
+
     /** From this level on the meta leader answers dry runs. */
     public static final int DRY_RUNS = 5;
 

@@ -9,20 +9,15 @@ import io.mirach.backup.key.KeyWrapper;
 import io.mirach.backup.store.ObjectStore;
 import io.mirach.model.BlockRange;
 import io.mirach.model.backup.Backup;
-import io.mirach.model.backup.BackupId;
 import io.mirach.model.backup.Manifest;
 import io.mirach.model.backup.Piece;
-import io.mirach.model.backup.Successor;
 import io.mirach.model.backup.WrappedKey;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
@@ -199,27 +194,6 @@ public final class StoredChain {
     public void lockKeys(long untilMs) {
         store.list(names.keys()).forEach(name -> store.lock(name, untilMs));
         store.lock(ChainNames.STORE, untilMs);
-    }
-
-    /** The mark's name says all, since its reader may not have this chain's key. */
-    public void markSuccessorOf(BackupId origin) {
-        String folder = new ChainNames(origin.chain()).successors();
-        store.put(folder + "/" + origin.number() + "-" + id(), new byte[] {'\n'}, 1, 0);
-    }
-
-    /** Of several, the one that began with the newest backup. */
-    public Optional<Successor> successor() {
-        List<Successor> found = new ArrayList<>();
-        for (String name : store.list(names.successors())) {
-            String rest = name.substring(name.indexOf('-', name.lastIndexOf('/')) + 1);
-            OptionalLong number = ChainNames.numberOf(name);
-            if (number.isPresent()) {
-                ChainNames.chainOf(rest)
-                        .ifPresent(chain -> found.add(new Successor(chain, number.getAsLong())));
-            }
-        }
-        return found.stream()
-                .max(Comparator.comparingLong(Successor::ofNumber).thenComparing(Successor::chain));
     }
 
     <T> Optional<T> json(String name, Class<T> type) {

@@ -1,6 +1,7 @@
 package io.mirach.backup.store;
 
 import io.mirach.model.Printable;
+import io.mirach.model.backup.Problem;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.IOException;
@@ -56,7 +57,7 @@ final class S3Errors {
                                 + permission
                                 + MANUAL;
             } else if (fault == StoreFault.THROTTLED) {
-                remedy = "the store is throttling requests: retry later, or raise its limits";
+                remedy = Problem.THROTTLING;
             } else if (fault == StoreFault.REFUSED) {
                 remedy =
                         "check the credentials, their rights, the region, the bucket's quota and this machine's clock"

@@ -4,6 +4,7 @@ import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.admin.backup.work.JobStep;
 import io.mirach.admin.backup.work.Problems;
 import io.mirach.backup.chain.Download;
+import io.mirach.backup.chain.Marks;
 import io.mirach.backup.chain.PackedManifest;
 import io.mirach.backup.chain.StoredChain;
 import io.mirach.backup.chain.Upload;
@@ -83,16 +84,22 @@ final class BackingUp {
                 new JobStep.Published(
                         job.schedule(),
                         job.attempt(),
-                        all.stream().map(BackingUp::written).toList()));
+                        all.stream().map(each -> written(store, each)).toList()));
     }
 
-    private static JobStep.Written written(PackedManifest backup) {
+    private JobStep.Written written(ObjectStore store, PackedManifest backup) {
+        UUID id = backup.chain().id();
+        BackupJob.Watch watch =
+                job.watches().stream()
+                        .filter(each -> each.chain().equals(id))
+                        .findFirst()
+                        .orElse(new BackupJob.Watch(id, Optional.empty(), List.of(), List.of()));
         Manifest manifest = backup.unpack();
         return new JobStep.Written(
                 Download.digestOf(manifest),
                 manifest.dataBytes(),
                 manifest.addedBytes(),
-                backup.chain().successor());
+                Marks.successor(store, watch));
     }
 
     private StoredChain chain(ObjectStore store, BackupJob.Source source) {
@@ -111,7 +118,7 @@ final class BackingUp {
         StoredChain chain = new StoredChain(store, id, shop.keys().unwrap(key.wrapped()));
         if (source.base().isEmpty()) {
             chain.putKey(key.number(), key.wrapped());
-            terms.origin().ifPresent(chain::markSuccessorOf);
+            terms.origin().ifPresent(origin -> Marks.putPromoted(store, origin, id));
         }
         return chain;
     }

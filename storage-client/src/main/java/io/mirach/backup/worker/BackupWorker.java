@@ -167,13 +167,23 @@ public final class BackupWorker implements AutoCloseable {
         if (what instanceof BackupJob.BackUp backup) {
             new BackingUp(shop, job, backup).run(clock.millis());
         } else if (what instanceof BackupJob.Follow follow) {
-            new Following(shop, job, follow).run();
+            return json(new Following(shop, job, follow).run());
+        } else if (what instanceof BackupJob.ExchangeMarks marks) {
+            Marking.exchange(shop, job, marks);
+            return json(true);
+        } else if (what instanceof BackupJob.MarkReopened marks) {
+            Marking.reopened(shop, marks);
+            return json(true);
         } else if (what instanceof BackupJob.Upkeep upkeep) {
             job.log(Chores.run(shop, job, upkeep));
         } else {
-            return Optional.of(Json.mapper().valueToTree(Questions.answer(shop, what)).toString());
+            return json(Questions.answer(shop, what));
         }
         return Optional.empty();
+    }
+
+    private static Optional<String> json(Object answer) {
+        return Optional.of(Json.mapper().valueToTree(answer).toString());
     }
 
     /** Waits for nothing: other workers go on from the log. */

@@ -3,6 +3,7 @@ package io.mirach.backup.worker;
 import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.admin.backup.work.JobStep;
 import io.mirach.admin.backup.work.Problems;
+import io.mirach.admin.backup.work.SourceState;
 import io.mirach.backup.chain.Download;
 import io.mirach.backup.chain.PackedManifest;
 import io.mirach.backup.chain.StoredChain;
@@ -51,20 +52,22 @@ final class Following {
         };
     }
 
-    void run() throws InterruptedException {
+    SourceState run() throws InterruptedException {
         List<BackupId> present = job.targets().stream().map(BackupJob.Target::backup).toList();
         try {
+            SourceCheck source = new SourceCheck(store);
             List<BackupId> wanted =
                     job.standby()
                             ? newestSets(
                                     job.targets(),
-                                    chain -> StoredChain.numbers(store, chain),
+                                    source::numbers,
                                     id -> manifest(id).backup().others())
                             : present;
             if (!wanted.equals(present)
                     || !job.targets().stream().allMatch(BackupJob.Target::checked)) {
                 apply(wanted.stream().map(this::manifest).toList());
             }
+            return source.check(job.standby() ? wanted : List.of());
         } catch (MirachException e) {
             if (isFinal(e)) {
                 shop.checked(job.store());
@@ -133,15 +136,10 @@ final class Following {
             BackupId own, List<BackupId> others, Set<UUID> followed) {
         if (others.stream().map(BackupId::chain).filter(followed::contains).count()
                 < followed.size() - 1) {
-            throw new MirachException(
-                            ErrorCode.CONFLICT,
-                            "the standby's chains are no longer backed up together: backup "
-                                    + own.number()
-                                    + " of chain "
-                                    + own.chain()
-                                    + " lacks one of them")
-                    .withRemedy(
-                            "run 'mirach standby stop', then 'mirach standby create --fail-back'");
+            throw Problems.thrown(
+                    Problems.stalled(
+                            "the standby's chains are no longer backed up together: backup %d of chain %s lacks one of them"
+                                    .formatted(own.number(), own.chain())));
         }
         return others;
     }

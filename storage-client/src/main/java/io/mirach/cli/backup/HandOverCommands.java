@@ -86,6 +86,7 @@ final class HandOverCommands {
             out.flush();
             awaitOpen(backups, standby);
             out.println("promoted " + StandbyCommands.names(standby) + "; " + loss(promotion));
+            promotion.warnings().forEach(warning -> out.println("warning: " + warning));
         }
 
         /** The API refuses while the standby is still applying a backup. */
@@ -148,12 +149,23 @@ final class HandOverCommands {
                         "Make the volumes usable here again. Use this only if no standby was promoted.")
         boolean undo;
 
+        @Option(
+                names = "--force",
+                description =
+                        "With --undo: do not wait until the stores record it. Until the next backup, a promotion may wrongly report that nothing is lost.")
+        boolean force;
+
         @Option(names = "--no-wait", description = "Do not wait for the final backup.")
         boolean noWait;
 
         @Override
         protected List<AdminCall> requests() {
             Arguments.name(volume);
+            Arguments.require(
+                    undo || !force, "--force needs --undo", "mirach standby demote --help");
+            if (force) {
+                return List.of(BackupCalls.forceUndoDemotion(volume));
+            }
             return List.of(undo ? BackupCalls.undoDemotion(volume) : BackupCalls.demote(volume));
         }
 
@@ -177,7 +189,7 @@ final class HandOverCommands {
         protected void change(AdminClient client, PrintWriter out) throws InterruptedException {
             BackupClient backups = new BackupClient(client);
             if (undo) {
-                backups.undoDemotion(volume);
+                requests().forEach(client.calls()::call);
                 out.println(volume + " and the others of its schedule can be attached again");
                 return;
             }

@@ -142,9 +142,10 @@ class CatalogTest {
     void aChainSeesItsSuccessor() {
         StoredChain old = chain(0, 1).chain;
         StoredChain promoted = chain(100, 0).chain;
-        promoted.markSuccessorOf(new BackupId(old.id(), 1));
-        assertThat(old.successor()).hasValue(new Successor(promoted.id(), 1));
-        assertThat(promoted.successor()).isEmpty();
+        Marks.putPromoted(old.store, new BackupId(old.id(), 1), promoted.id());
+        assertThat(new Marks(old.store, old.id()).successor(List.of()))
+                .hasValue(new Successor(promoted.id(), 1));
+        assertThat(new Marks(old.store, promoted.id()).successor(List.of())).isEmpty();
         assertThat(StoredChain.all(store)).containsExactlyInAnyOrder(old.id(), promoted.id());
     }
 }

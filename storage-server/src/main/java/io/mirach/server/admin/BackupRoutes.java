@@ -263,13 +263,16 @@ final class BackupRoutes {
                 .named("demoteVolume", "Close a volume, and order its last backup")
                 .lists(
                         ChainView.class,
-                        (admin, request) ->
-                                admin.chainAdmin().demote(NamedVolume.of(request), true));
+                        (admin, request) -> admin.chainAdmin().demote(NamedVolume.of(request)));
         routes.delete(BackupPaths.DEMOTION, Permission.MAINTAIN)
                 .named("undoDemotion", "Open a demoted volume again")
+                .takes(Parameter.FORCE)
                 .does(
                         (admin, request) ->
-                                admin.chainAdmin().demote(NamedVolume.of(request), false));
+                                admin.chainAdmin()
+                                        .undoDemotion(
+                                                NamedVolume.of(request),
+                                                Query.of(request).isSet(Parameter.FORCE)));
     }
 
     private static void addKeys(ApiRoutes routes) {

@@ -3,6 +3,7 @@ package io.mirach.server.backup;
 import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.admin.backup.work.JobId;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
 import io.mirach.model.backup.BackupRule;
@@ -15,6 +16,7 @@ import io.mirach.server.metadata.backup.Follower;
 import io.mirach.server.metadata.backup.FollowerChanges;
 import io.mirach.server.metadata.backup.Retention;
 import io.mirach.server.metadata.backup.Schedule;
+import io.mirach.server.metadata.backup.SplitBrains;
 import io.mirach.server.metadata.backup.WrappingKey;
 import io.mirach.server.time.AgreedTime;
 import java.util.ArrayList;
@@ -25,7 +27,8 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /** What workers have to do in one state of the meta group. Pure. */
-public record BackupPlan(Backups backups, ClusterImage image, AgreedTime time, RecoveryHold hold) {
+public record BackupPlan(
+        Backups backups, ClusterImage image, AgreedTime time, RecoveryHold hold, int level) {
     private static final long MIN_POLL_MS = 2_000;
     private static final long MAX_POLL_MS = 60_000;
 
@@ -84,6 +87,12 @@ public record BackupPlan(Backups backups, ClusterImage image, AgreedTime time, R
     }
 
     static String storeOf(BackupJob question) {
+        if (question instanceof BackupJob.ExchangeMarks marks) {
+            return marks.store().name();
+        }
+        if (question instanceof BackupJob.MarkReopened marks) {
+            return marks.store().name();
+        }
         if (question instanceof BackupJob.TryStore store) {
             return store.name();
         }
@@ -126,6 +135,7 @@ public record BackupPlan(Backups backups, ClusterImage image, AgreedTime time, R
         backups.schedules().values().stream()
                 .filter(this::isDue)
                 .forEach(each -> due.add(due(each)));
+        backups.schedules().values().forEach(each -> marks(each).ifPresent(due::add));
         for (Chain chain : backups.chains().values()) {
             chores(chain)
                     .forEach(
@@ -140,6 +150,45 @@ public record BackupPlan(Backups backups, ClusterImage image, AgreedTime time, R
                                                     () -> upkeep(chain, chore, number))));
         }
         return due;
+    }
+
+    private List<BackupJob.Watch> watches(Schedule schedule) {
+        return level < ClusterLevel.HANDOVERS
+                ? List.of()
+                : backups.chainsOf(schedule).stream()
+                        .map(chain -> SplitBrains.watch(backups, chain))
+                        .toList();
+    }
+
+    /**
+     * Each backup exchanges marks. This job stands in during a pause, and before a later chain's
+     * first backup.
+     */
+    private Optional<Due> marks(Schedule schedule) {
+        boolean needed =
+                pause(schedule).isPresent()
+                        || backups.chainsOf(schedule).stream()
+                                .filter(chain -> chain.kept().isEmpty())
+                                .anyMatch(
+                                        chain ->
+                                                !SplitBrains.watch(backups, chain)
+                                                        .earlier()
+                                                        .isEmpty());
+        if (!needed || level < ClusterLevel.HANDOVERS) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new Due(
+                        idOf("marks/" + schedule.chains().get(0), Lane.UPKEEP, schedule.store()),
+                        Lane.UPKEEP.width,
+                        Optional.empty(),
+                        MAX_POLL_MS,
+                        Optional.empty(),
+                        () ->
+                                Optional.of(
+                                        new BackupJob.ExchangeMarks(
+                                                backups.store(schedule.store()),
+                                                watches(schedule)))));
     }
 
     /** Whether a job that a worker runs can still lead to something. */
@@ -238,7 +287,8 @@ public record BackupPlan(Backups backups, ClusterImage image, AgreedTime time, R
                                                                 run.complete(),
                                                                 run.uploads().stream()
                                                                         .map(this::source)
-                                                                        .toList())));
+                                                                        .toList(),
+                                                                watches(schedule))));
     }
 
     private BackupJob.Source source(Schedule.Upload upload) {

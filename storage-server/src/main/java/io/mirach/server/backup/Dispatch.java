@@ -52,7 +52,11 @@ public final class Dispatch {
         MetaState state = meta.state();
         ClusterImage image = state.image().orElseGet(map::image);
         return new BackupPlan(
-                state.backups(), image, clock.time(), RecoveryHold.of(image, state.recovery()));
+                state.backups(),
+                image,
+                clock.time(),
+                RecoveryHold.of(image, state.recovery()),
+                state.level().inForce());
     }
 
     /** Notes what a worker runs; returns the jobs that it should give up. */
@@ -162,12 +166,25 @@ public final class Dispatch {
                             report.answer().orElse(""));
             return CompletableFuture.completedFuture(report);
         }
+        JobStep told = report.step().get();
+        if (told instanceof JobStep.Unrestorable failure) {
+            if (workers()
+                    .anotherMaySucceed(
+                            report.worker(), report.job().subject(), failure.problem())) {
+                return CompletableFuture.completedFuture(report);
+            }
+            told =
+                    new JobStep.Unrestorable(
+                            failure.follower(),
+                            failure.attempt(),
+                            workers().attributed(report.worker(), failure.problem()));
+        }
         AgreedTime time = clock.time();
         return meta.propose(
                         new BackupCommand(
                                 new BackupChange.Reported(
                                         report.worker(),
-                                        logged(report.step().get()),
+                                        logged(told),
                                         time.nowMs(),
                                         time.expires())))
                 .thenApply(MetaReply::orThrow)

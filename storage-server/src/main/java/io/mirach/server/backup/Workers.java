@@ -39,14 +39,24 @@ public final class Workers {
     /** Of one worker. Each has a thread and a manifest, so stores' lanes must not add up freely. */
     static final int MAX_JOBS = 48;
 
+    /** Failures that may be due to one worker's keys, credentials or release. */
+    private static final Set<ErrorCode> LOCAL =
+            Set.of(
+                    ErrorCode.NO_SUCH_KEY,
+                    ErrorCode.KEY_UNAVAILABLE,
+                    ErrorCode.STORE_FAILED,
+                    ErrorCode.UNSUPPORTED_VERSION);
+
     private record Heard(long atMs, Map<JobId, JobProgress> running) {}
 
     /**
      * How the last job of a subject has ended.
      *
      * @param retryMs how long the next one waits after a problem
+     * @param failed the workers that leave the next one to the others
      */
-    private record Outcome(long atMs, long retryMs, Optional<Problem> problem) {}
+    private record Outcome(
+            long atMs, long retryMs, Optional<Problem> problem, Set<String> failed) {}
 
     /**
      * Somebody waits for the end of the next job of a subject.
@@ -209,6 +219,7 @@ public final class Workers {
                                     .isPresent();
             if (unheard
                     || dueSinceMs(due) > nowMs
+                    || leavesToOthers(worker, id.subject())
                     || !fits(due, admitted)
                     || !busy.add(BackupPlan.turnOf(id.subject()))) {
                 continue;
@@ -243,13 +254,49 @@ public final class Workers {
         return awaited.stream().filter(each -> each.subject().equals(subject));
     }
 
+    private Set<String> failedAt(String subject) {
+        return Optional.ofNullable(outcomes.get(subject)).map(Outcome::failed).orElse(Set.of());
+    }
+
+    private boolean leavesToOthers(String worker, String subject) {
+        Set<String> failed = failedAt(subject);
+        return failed.contains(worker) && !failed.containsAll(heard.keySet());
+    }
+
+    /** Whether a worker that has not tried the job yet may not have that problem. */
+    synchronized boolean anotherMaySucceed(String worker, String subject, Problem problem) {
+        return LOCAL.contains(Problems.thrown(problem).code())
+                && awaiting(subject).allMatch(each -> each.worker().isEmpty())
+                && alive().stream()
+                        .anyMatch(
+                                other ->
+                                        !other.equals(worker)
+                                                && !failedAt(subject).contains(other));
+    }
+
+    /** Names the worker, if there are several and the problem may be its own. */
+    synchronized Problem attributed(String worker, Problem problem) {
+        return heard.size() > 1 && LOCAL.contains(Problems.thrown(problem).code())
+                ? new Problem(
+                        problem.code(),
+                        "backup worker " + worker + ": " + problem.message(),
+                        problem.remedy())
+                : problem;
+    }
+
     /** It was picked, but is not running. */
     synchronized void giveBack(String worker, JobId job) {
         Optional.ofNullable(heard.get(worker)).ifPresent(own -> own.running().remove(job));
         tell();
     }
 
-    synchronized void ended(String worker, JobId job, Optional<Problem> problem, String answer) {
+    synchronized void ended(String worker, JobId job, Optional<Problem> told, String answer) {
+        Optional<Problem> problem = told.map(own -> attributed(worker, own));
+        Set<String> failed = new HashSet<>();
+        if (told.filter(own -> anotherMaySucceed(worker, job.subject(), own)).isPresent()) {
+            failed.addAll(failedAt(job.subject()));
+            failed.add(worker);
+        }
         giveBack(worker, job);
         long lastRetryMs =
                 Optional.ofNullable(outcomes.get(job.subject())).map(Outcome::retryMs).orElse(0L);
@@ -257,9 +304,9 @@ public final class Workers {
                 problem.isEmpty()
                         ? 0
                         : Math.min(LAST_RETRY_MS, Math.max(FIRST_RETRY_MS, 2 * lastRetryMs));
-        outcomes.put(job.subject(), new Outcome(monotonicMs.getAsLong(), retryMs, problem));
+        outcomes.put(job.subject(), new Outcome(monotonicMs.getAsLong(), retryMs, problem, failed));
         awaiting(job.subject())
-                .filter(each -> each.given().get())
+                .filter(each -> each.given().get() && failed.isEmpty())
                 .forEach(
                         each ->
                                 problem.ifPresentOrElse(

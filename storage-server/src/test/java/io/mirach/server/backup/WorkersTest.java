@@ -3,6 +3,7 @@ package io.mirach.server.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.admin.backup.work.BackupJob;
+import io.mirach.model.backup.Problem;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -57,6 +58,23 @@ class WorkersTest {
         ask("one", poll);
         workers.ended("one", poll.id(), Optional.empty(), "");
         assertThat(next).isCompleted();
+    }
+
+    @Test
+    void aJobFailsForAMissingKeyOnlyWhenEachWorkerHasTriedIt() {
+        BackupPlan.Due poll = due("follower/1", BackupPlan.Lane.STANDBY, "paris");
+        Optional<Problem> noKey = Optional.of(new Problem("NO_SUCH_KEY", "no such file", ""));
+        CompletableFuture<String> next = workers.nextJob("follower/1");
+        ask("two");
+        ask("one", poll);
+        workers.ended("one", poll.id(), noKey, "");
+        assertThat(next).isNotDone();
+        assertThat(ask("one", poll)).isEmpty();
+
+        assertThat(ask("two", poll)).containsExactly(poll);
+        workers.ended("two", poll.id(), noKey, "");
+        assertThat(next).isCompletedExceptionally();
+        assertThat(workers.problem("follower/1").orElseThrow().message()).contains("worker two");
     }
 
     @Test

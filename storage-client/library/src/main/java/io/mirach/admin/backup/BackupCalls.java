@@ -70,6 +70,13 @@ public final class BackupCalls {
         return AdminCall.post(filled(BackupPaths.DEMOTION, volume));
     }
 
+    /**
+     * Does without the stores, so standbys take the final backup for current until the next one.
+     */
+    public static AdminCall forceUndoDemotion(String volume) {
+        return AdminCall.delete(filled(BackupPaths.DEMOTION, volume) + "?force=true");
+    }
+
     public static AdminCall undoDemotion(String volume) {
         return AdminCall.delete(filled(BackupPaths.DEMOTION, volume));
     }

@@ -39,7 +39,7 @@ public record StandbyView(
      * A backup that was applied and checked.
      *
      * @param snapshot the name of the snapshot that has it
-     * @param last whether its source was demoted, so that nothing is lost
+     * @param last whether its source was demoted when it was taken
      */
     public record Held(long number, long takenAtMs, String snapshot, boolean last) {}
 }

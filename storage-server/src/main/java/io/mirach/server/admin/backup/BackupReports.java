@@ -286,6 +286,7 @@ public final class BackupReports {
                 .filter(
                         each ->
                                 each.standby() == standby
+                                        && !(standby && each.phase() == Follower.Phase.OVER)
                                         && each.members().stream().anyMatch(this::sees));
     }
 
@@ -364,7 +365,8 @@ public final class BackupReports {
                                         !backup.last()
                                                 && isLate(backup.takenAtMs(), backup.rules())),
                 workers.progress(subject).filter(any -> follower.claim().isPresent()),
-                problem(subject));
+                problem(subject)
+                        .or(() -> Promotions.missingVolumes(follower.backups()).map(this::told)));
     }
 
     private StandbyView.Member member(Follower.Member member) {

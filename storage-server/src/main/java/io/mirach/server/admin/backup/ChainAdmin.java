@@ -17,6 +17,7 @@ import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.admin.volume.NamedVolume;
 import io.mirach.server.backup.BackupPlan;
 import io.mirach.server.metadata.backup.BackupChange;
+import io.mirach.server.metadata.backup.Backups;
 import io.mirach.server.metadata.backup.Chain;
 import io.mirach.server.metadata.backup.Schedule;
 import java.util.List;
@@ -89,6 +90,7 @@ public final class ChainAdmin {
     public List<ChainView> schedule(BackupScheduleRequest request) {
         List<VolumeId> volumes =
                 request.volumes().stream().map(name -> desk.volume(name).id()).toList();
+        Backups before = desk.backups();
         long id =
                 desk.change(
                         new BackupChange.SetSchedule(
@@ -98,6 +100,9 @@ public final class ChainAdmin {
                                 request.newChain(),
                                 desk.time().toSchedule(),
                                 Scheduler.randomId()));
+        if (request.newChain()) {
+            new Handovers(desk).endSplits(before, volumes);
+        }
         return ordered(Stream.ofNullable(desk.backups().schedules().get(id)).toList());
     }
 
@@ -142,13 +147,17 @@ public final class ChainAdmin {
         return desk.reports().view(desk.backups().chain(chain), lastNumber);
     }
 
-    public List<ChainView> demote(NamedVolume named, boolean demoted) {
+    public List<ChainView> demote(NamedVolume named) {
         VolumeId volume = named.in(desk.leader().readyImage()).id();
-        if (demoted) {
-            desk.backups().schedulesOf(volume).forEach(this::requireNotPaused);
-        }
-        desk.change(new BackupChange.Demote(volume, demoted));
+        desk.backups().schedulesOf(volume).forEach(this::requireNotPaused);
+        desk.change(new BackupChange.Demote(volume, true));
         return ordered(desk.backups().schedulesOf(volume));
+    }
+
+    public void undoDemotion(NamedVolume named, boolean force) {
+        VolumeId volume = named.in(desk.leader().readyImage()).id();
+        new Handovers(desk).undoDemotion(volume, force);
+        ordered(desk.backups().schedulesOf(volume));
     }
 
     public void remove(UUID chain) {

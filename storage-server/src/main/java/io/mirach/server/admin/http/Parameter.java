@@ -17,7 +17,7 @@ public enum Parameter {
     DEFERRED(Type.BOOLEAN, 1),
     /** Recover from no replica: the group begins without data. */
     EMPTY(Type.BOOLEAN, 0),
-    /** Do it although what it removes is still in use. */
+    /** Do it although what it removes is still in use, or others cannot be told. */
     FORCE(Type.BOOLEAN, 0),
     /** The node whose replica to recover from; else the one that is furthest. */
     FROM(Type.TEXT, 0),

@@ -33,6 +33,12 @@ import java.util.UUID;
     @JsonSubTypes.Type(value = BackupChange.OrderSweep.class, name = "order-sweep"),
     @JsonSubTypes.Type(value = BackupChange.Follow.class, name = "follow"),
     @JsonSubTypes.Type(value = BackupChange.Promote.class, name = "promote"),
+    @JsonSubTypes.Type(value = BackupChange.Reopen.class, name = "reopen"),
+    @JsonSubTypes.Type(value = BackupChange.DismissSuccessor.class, name = "dismiss-successor"),
+    @JsonSubTypes.Type(
+            value = BackupChange.PromoteAwaitingKeys.class,
+            name = "promote-awaiting-keys"),
+    @JsonSubTypes.Type(value = BackupChange.StopStandby.class, name = "stop-standby"),
     @JsonSubTypes.Type(value = BackupChange.StopFollowing.class, name = "stop-following"),
     @JsonSubTypes.Type(value = BackupChange.AddKey.class, name = "add-key"),
     @JsonSubTypes.Type(value = BackupChange.CheckKey.class, name = "check-key"),
@@ -178,7 +184,51 @@ public sealed interface BackupChange {
     record Promote(long id, List<Long> numbers, long atMs, UUID seed) implements BackupChange {
         @Override
         public long applyTo(Edit edit) {
-            FollowerChanges.promote(edit, this);
+            FollowerChanges.promote(edit, this, false);
+            return 0;
+        }
+    }
+
+    /** What level 5 adds to failovers. */
+    sealed interface Handover extends BackupChange {
+        @Override
+        default int level() {
+            return ClusterLevel.HANDOVERS;
+        }
+    }
+
+    /** A promotion after which a volume without a key gets a schedule that waits for one. */
+    record PromoteAwaitingKeys(Promote order) implements Handover {
+        @Override
+        public long applyTo(Edit edit) {
+            FollowerChanges.promote(edit, order, true);
+            return 0;
+        }
+    }
+
+    /** Undoes a demotion. Refused with FENCED if a backup after the marked ones may be final. */
+    record Reopen(VolumeId volume, List<BackupId> marked) implements Handover {
+        @Override
+        public long applyTo(Edit edit) {
+            Reopening.apply(edit, this);
+            return 0;
+        }
+    }
+
+    /** Ends a split brain in favour of this cluster. */
+    record DismissSuccessor(VolumeId volume, UUID successor) implements Handover {
+        @Override
+        public long applyTo(Edit edit) {
+            SplitBrains.dismiss(edit, volume, successor);
+            return 0;
+        }
+    }
+
+    /** Stops a standby, and remembers what its volumes were copies of. */
+    record StopStandby(long id) implements Handover {
+        @Override
+        public long applyTo(Edit edit) {
+            FollowerChanges.stopAndRemember(edit, id);
             return 0;
         }
     }
@@ -267,6 +317,8 @@ public sealed interface BackupChange {
                 RunChanges.abandoned(edit, done);
             } else if (step instanceof JobStep.ChoreDone done) {
                 ChainChanges.done(edit, done, atMs);
+            } else if (step instanceof JobStep.SuccessorFound found) {
+                SplitBrains.found(edit, found);
             } else if (step instanceof JobStep.Claimed done) {
                 FollowerChanges.claim(edit, done, worker);
             } else if (step instanceof JobStep.Applied done) {

@@ -96,7 +96,7 @@ public record Backups(
     }
 
     /** The one that a new chain gets: the volume's latest, else its project's. */
-    Optional<WrappingKey> keyFor(Volume volume) {
+    public Optional<WrappingKey> keyFor(Volume volume) {
         return keys.values().stream()
                 .filter(key -> key.serves(volume))
                 .max(

@@ -1,5 +1,6 @@
 package io.mirach.server.metadata.backup;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.model.backup.BackupRule;
@@ -8,6 +9,7 @@ import io.mirach.model.backup.HeldBackup;
 import io.mirach.model.backup.WrappedChainKey;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -27,6 +29,7 @@ import java.util.stream.Stream;
  * @param kept the oldest first
  * @param base what the next backup builds on
  * @param rewrite regions that the next backup writes whole
+ * @param dismissed successors against which a person has kept this volume's data
  * @param expired backups whose manifests are still to be deleted
  * @param verifying the backup that somebody wants verified
  */
@@ -46,10 +49,15 @@ public record Chain(
         Optional<HeldBackup> base,
         List<Integer> rewrite,
         Optional<Split> split,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<UUID> dismissed,
         List<Long> expired,
         Optional<Long> verifying,
         Daily shares,
         Daily sweeps) {
+
+    public Chain {
+        dismissed = Objects.requireNonNullElse(dismissed, List.of());
+    }
 
     public enum Phase {
         SCHEDULED,
@@ -131,6 +139,7 @@ public record Chain(
                 List.of(),
                 Optional.empty(),
                 List.of(),
+                List.of(),
                 Optional.empty(),
                 never,
                 never);
@@ -177,6 +186,7 @@ public record Chain(
         Optional<HeldBackup> base;
         final Set<Integer> rewrite;
         Optional<Split> split;
+        final Set<UUID> dismissed;
         final List<Long> expired;
         Optional<Long> verifying;
         Daily shares;
@@ -193,6 +203,7 @@ public record Chain(
             base = chain.base;
             rewrite = new TreeSet<>(chain.rewrite);
             split = chain.split;
+            dismissed = new TreeSet<>(chain.dismissed);
             expired = new ArrayList<>(chain.expired);
             verifying = chain.verifying;
             shares = chain.shares;
@@ -249,6 +260,7 @@ public record Chain(
                 d.base,
                 List.copyOf(d.rewrite),
                 d.split,
+                List.copyOf(d.dismissed),
                 List.copyOf(d.expired),
                 d.verifying,
                 d.shares,

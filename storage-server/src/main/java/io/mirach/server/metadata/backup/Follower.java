@@ -1,5 +1,6 @@
 package io.mirach.server.metadata.backup;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.VolumeId;
 import io.mirach.model.backup.Backup;
@@ -34,7 +35,7 @@ public record Follower(
         FENCING,
         ROLLING_BACK,
         SHRINKING,
-        /** Only restores are remembered. */
+        /** Restores and stopped standbys are remembered. */
         OVER,
         /** The meta group was recovered: the volumes may have been opened and written since. */
         SUSPENDED
@@ -44,8 +45,12 @@ public record Follower(
 
     /**
      * @param seed of the chains' ids
+     * @param awaitsKeys present if volumes without a key get chains too; from level 5 on
      */
-    public record Promotion(long atMs, UUID seed) {}
+    public record Promotion(
+            long atMs,
+            UUID seed,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Boolean> awaitsKeys) {}
 
     /**
      * @param name and project of the volume when it began to follow
@@ -97,8 +102,25 @@ public record Follower(
         return members.stream().anyMatch(member -> member.coming().isPresent());
     }
 
+    public List<Backup> backups() {
+        return members.stream().map(member -> member.content().backup()).toList();
+    }
+
     public List<Long> numbers() {
         return members.stream().map(member -> member.content().backup().id().number()).toList();
+    }
+
+    Follower rememberedAs(long other) {
+        return new Follower(
+                other,
+                store,
+                standby,
+                Phase.OVER,
+                attempt,
+                Optional.empty(),
+                members,
+                promotion,
+                problem);
     }
 
     Follower with(List<Member> next) {

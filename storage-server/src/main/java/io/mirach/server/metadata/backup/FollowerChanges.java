@@ -255,7 +255,7 @@ public final class FollowerChanges {
         }
     }
 
-    static void promote(Edit edit, BackupChange.Promote order) {
+    static void promote(Edit edit, BackupChange.Promote order, boolean awaitsKeys) {
         Follower follower = edit.backups().follower(order.id());
         if (follower.promotion().isPresent()) {
             return;
@@ -274,8 +274,17 @@ public final class FollowerChanges {
         end(
                 edit,
                 follower.ending(
-                        Optional.of(new Follower.Promotion(order.atMs(), order.seed())),
+                        Optional.of(
+                                new Follower.Promotion(
+                                        order.atMs(),
+                                        order.seed(),
+                                        Optional.of(true).filter(any -> awaitsKeys))),
                         Optional.empty()));
+    }
+
+    static void stopAndRemember(Edit edit, long id) {
+        Opening.remember(edit, edit.backups().follower(id).rememberedAs(edit.drawId()));
+        stop(edit, id);
     }
 
     static void stop(Edit edit, long id) {

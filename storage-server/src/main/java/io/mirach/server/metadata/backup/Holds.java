@@ -228,6 +228,7 @@ public final class Holds {
                                                 draft.base = Optional.empty();
                                                 draft.split = Optional.empty();
                                             })));
+            SplitBrains.handOn(edit, chain);
         }
         for (Follower follower : old.followers().values()) {
             if (follower.phase() != Follower.Phase.OVER) {

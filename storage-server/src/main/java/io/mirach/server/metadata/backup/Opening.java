@@ -6,6 +6,7 @@ import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
 import io.mirach.model.backup.Backup;
+import io.mirach.model.backup.BackupRule;
 import io.mirach.model.backup.ChainTerms;
 import io.mirach.model.backup.SavedVolume;
 import java.util.ArrayList;
@@ -18,7 +19,10 @@ import java.util.UUID;
  * before, so it needs no worker, and no leader that remembers it.
  */
 final class Opening {
-    private static final int REMEMBERED_RESTORES = 1000;
+    private static final int REMEMBERED = 1000;
+
+    /** Stands for the key of a chain that waits for one. Its backups fail, so the status warns. */
+    private static final String NO_KEY = "file-" + "f".repeat(32);
 
     private Opening() {}
 
@@ -97,11 +101,15 @@ final class Opening {
             follower.promotion().ifPresent(promotion -> beginChains(edit, follower, promotion));
             return;
         }
+        remember(edit, follower);
+    }
+
+    static void remember(Edit edit, Follower follower) {
         List<Follower> over =
                 edit.backups().followers().values().stream()
                         .filter(each -> each.phase() == Follower.Phase.OVER)
                         .toList();
-        if (over.size() >= REMEMBERED_RESTORES) {
+        if (over.size() >= REMEMBERED) {
             edit.set(edit.backups().without(over.get(0)));
         }
         edit.set(edit.backups().with(follower.in(Follower.Phase.OVER)));
@@ -124,34 +132,58 @@ final class Opening {
     /** Their first backups are taken before anybody can write. */
     private static void beginChains(Edit edit, Follower follower, Follower.Promotion promotion) {
         List<UUID> chains = new ArrayList<>();
+        List<UUID> waiting = new ArrayList<>();
         for (Follower.Member member : follower.members()) {
             Volume volume = edit.volume(member.volume());
             Backup held = member.content().backup();
             KeyChanges.adopt(edit, volume, held);
-            // Without a key it is listed among the volumes that have no backups.
-            edit.backups()
-                    .keyFor(volume)
-                    .ifPresent(
-                            key ->
-                                    chains.add(
-                                            ScheduleChanges.begin(
-                                                    edit,
-                                                    follower.store(),
-                                                    volume,
-                                                    new ChainTerms(
-                                                            promotion.atMs(),
-                                                            held.terms().regionBytes(),
-                                                            key.name(),
-                                                            key.volume().isPresent(),
-                                                            Optional.of(held.id())),
-                                                    promotion.seed())));
+            Optional<WrappingKey> key = edit.backups().keyFor(volume);
+            if (key.isPresent() || promotion.awaitsKeys().isPresent()) {
+                ChainTerms terms =
+                        new ChainTerms(
+                                promotion.atMs(),
+                                held.terms().regionBytes(),
+                                key.map(WrappingKey::name).orElse(NO_KEY),
+                                key.flatMap(WrappingKey::volume).isPresent(),
+                                Optional.of(held.id()));
+                UUID chain =
+                        ScheduleChanges.begin(
+                                edit, follower.store(), volume, terms, promotion.seed());
+                (key.isPresent() ? chains : waiting).add(chain);
+            }
         }
-        long schedule =
-                ScheduleChanges.add(
-                        edit,
-                        follower.store(),
-                        chains,
-                        follower.members().get(0).content().backup().rules());
+        List<BackupRule> rules = follower.backups().get(0).rules();
+        long schedule = ScheduleChanges.add(edit, follower.store(), chains, rules);
         edit.tries(() -> RunChanges.begin(edit, schedule, promotion.atMs(), promotion.seed()));
+        if (!waiting.isEmpty()) {
+            ScheduleChanges.add(edit, follower.store(), waiting, rules);
+        }
+    }
+
+    /**
+     * Gives a chain that waits for a key these terms; false for any other chain. It keeps its id
+     * and origin, by which the other site knows it.
+     */
+    static boolean supplyKey(Edit edit, Chain chain, ChainTerms offered) {
+        if (!chain.terms().key().equals(NO_KEY)) {
+            return false;
+        }
+        ChainTerms terms =
+                new ChainTerms(
+                        chain.terms().begunAtMs(),
+                        offered.regionBytes(),
+                        offered.key(),
+                        offered.ownKey(),
+                        chain.terms().origin());
+        edit.set(
+                edit.backups()
+                        .with(
+                                Chain.begun(
+                                        chain.id(),
+                                        chain.store(),
+                                        edit.volume(chain.volume()),
+                                        terms)));
+        SplitBrains.handOn(edit, chain);
+        return true;
     }
 }

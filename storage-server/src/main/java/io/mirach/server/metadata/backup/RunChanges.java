@@ -70,6 +70,9 @@ final class RunChanges {
     static void renewIfOutgrown(Edit edit, Chain chain, long atMs, UUID seed) {
         Volume volume = edit.volume(chain.volume());
         ChainTerms terms = ScheduleChanges.terms(edit, volume, atMs);
+        if (Opening.supplyKey(edit, chain, terms)) {
+            return;
+        }
         if (!terms.key().equals(chain.terms().key())
                 || !volume.project().equals(chain.project())
                 || Region.count(volume.sizeBytes(), chain.terms().regionBytes())
@@ -165,24 +168,7 @@ final class RunChanges {
             Chain.Draft chain, Schedule.Upload upload, JobStep.Written written, boolean wished) {
         Backup backup = upload.backup();
         HeldBackup next = new HeldBackup(upload.snapshot(), backup.id().number(), written.digest());
-        chain.split =
-                chain.split.or(
-                        () ->
-                                written.successor()
-                                        .map(
-                                                successor ->
-                                                        new Chain.Split(
-                                                                successor.chain(),
-                                                                Stream.concat(
-                                                                                chain.base.stream(),
-                                                                                Stream.of(next))
-                                                                        .filter(
-                                                                                held ->
-                                                                                        held
-                                                                                                        .number()
-                                                                                                == successor
-                                                                                                        .ofNumber())
-                                                                        .findFirst())));
+        written.successor().ifPresent(found -> SplitBrains.note(chain, found, Stream.of(next)));
         // What was found damaged while it ran, it has inherited.
         chain.rewrite.removeIf(region -> chain.base.isEmpty() || upload.rewrite().contains(region));
         chain.base = Optional.of(next);

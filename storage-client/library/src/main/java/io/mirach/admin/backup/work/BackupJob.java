@@ -11,6 +11,7 @@ import io.mirach.model.backup.Region;
 import io.mirach.model.backup.WrappedChainKey;
 import io.mirach.model.backup.WrappedKey;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -20,6 +21,8 @@ import java.util.UUID;
 @JsonSubTypes({
     @JsonSubTypes.Type(BackupJob.BackUp.class),
     @JsonSubTypes.Type(BackupJob.Follow.class),
+    @JsonSubTypes.Type(BackupJob.ExchangeMarks.class),
+    @JsonSubTypes.Type(BackupJob.MarkReopened.class),
     @JsonSubTypes.Type(BackupJob.Upkeep.class),
     @JsonSubTypes.Type(BackupJob.TryStore.class),
     @JsonSubTypes.Type(BackupJob.ListChains.class),
@@ -31,10 +34,35 @@ import java.util.UUID;
 public sealed interface BackupJob {
     /**
      * @param complete whether only the manifests are left to write
+     * @param watches none below level 5
      */
     record BackUp(
-            BackupStore store, long schedule, long attempt, boolean complete, List<Source> sources)
-            implements BackupJob {}
+            BackupStore store,
+            long schedule,
+            long attempt,
+            boolean complete,
+            List<Source> sources,
+            List<Watch> watches)
+            implements BackupJob {
+        public BackUp {
+            watches = Objects.requireNonNullElse(watches, List.of());
+        }
+    }
+
+    /**
+     * Where to look for a promoted standby of a chain's volume.
+     *
+     * @param origin the backup at which the volume itself was promoted
+     * @param earlier other chains that a standby may have followed
+     * @param ignored successors that are the volume's own chains, or that a person has dismissed
+     */
+    record Watch(UUID chain, Optional<BackupId> origin, List<UUID> earlier, List<UUID> ignored) {}
+
+    /** Marks the origins as promoted, and reports the promotions of other sites. */
+    record ExchangeMarks(BackupStore store, List<Watch> watches) implements BackupJob {}
+
+    /** Marks that no backup up to these is final any more. */
+    record MarkReopened(BackupStore store, List<BackupId> backups) implements BackupJob {}
 
     /**
      * @param key empty until the chain has one
@@ -54,7 +82,7 @@ public sealed interface BackupJob {
             List<Region> uploaded) {}
 
     /**
-     * Restores volumes, or has a standby catch up.
+     * Restores volumes, or has a standby catch up. Answered with a {@link SourceState}.
      *
      * @param attempt the last one
      */

@@ -28,6 +28,7 @@ import java.util.UUID;
     @JsonSubTypes.Type(value = JobStep.Published.class, name = "published"),
     @JsonSubTypes.Type(value = JobStep.Abandoned.class, name = "abandoned"),
     @JsonSubTypes.Type(value = JobStep.ChoreDone.class, name = "chore-done"),
+    @JsonSubTypes.Type(value = JobStep.SuccessorFound.class, name = "successor-found"),
     @JsonSubTypes.Type(value = JobStep.Claimed.class, name = "claimed"),
     @JsonSubTypes.Type(value = JobStep.Applied.class, name = "applied"),
     @JsonSubTypes.Type(value = JobStep.Unrestorable.class, name = "unrestorable")
@@ -75,6 +76,14 @@ public sealed interface JobStep {
     record Published(long schedule, long attempt, List<Written> manifests) implements JobStep {}
 
     record Written(String digest, long dataBytes, long addedBytes, Optional<Successor> successor) {}
+
+    /** A standby of the chain's volume was promoted. */
+    record SuccessorFound(UUID chain, Successor successor) implements JobStep {
+        @Override
+        public int level() {
+            return ClusterLevel.HANDOVERS;
+        }
+    }
 
     /**
      * @param unsound the chain whose previous backup cannot be built on

@@ -25,4 +25,12 @@ public final class Problems {
                         .orElse(ErrorCode.INTERNAL);
         return new MirachException(code, problem.message()).withRemedy(problem.remedy());
     }
+
+    /** Why a standby cannot follow its source any more. */
+    public static Problem stalled(String why) {
+        return new Problem(
+                ErrorCode.CONFLICT.name(),
+                why,
+                "to follow again, run 'mirach standby stop', then 'mirach standby create --fail-back'");
+    }
 }
