@@ -7,6 +7,7 @@ import io.mirach.backup.key.TransitKeys;
 import io.mirach.backup.key.TransitService;
 import io.mirach.backup.store.Deadline;
 import io.mirach.backup.store.DirectoryStore;
+import io.mirach.backup.store.HttpProxy;
 import io.mirach.backup.store.ObjectStore;
 import io.mirach.backup.store.PatientStore;
 import io.mirach.backup.store.S3Address;
@@ -20,6 +21,7 @@ import io.mirach.protocol.MirachException;
 import io.mirach.tls.Pem;
 import io.mirach.tls.PrivateFiles;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -61,10 +63,17 @@ public final class BackupSettings {
 
     /** The way into an S3 store. */
     public record Store(
-            @Nullable String credentialsFile, @Nullable String region, @Nullable String ca) {}
+            @Nullable String credentialsFile,
+            @Nullable String region,
+            @Nullable String ca,
+            @Nullable String proxy,
+            @Nullable String proxyFile) {}
 
     private record Access(
-            Supplier<S3Login> login, Optional<String> region, Optional<TrustManager> trust) {
+            Supplier<S3Login> login,
+            Optional<String> region,
+            Optional<TrustManager> trust,
+            Function<URI, Optional<HttpProxy>> proxy) {
         Access {
             if (!region.stream().allMatch(name -> name.matches("[A-Za-z0-9][A-Za-z0-9-]{0,62}"))) {
                 throw new MirachException(
@@ -138,7 +147,26 @@ public final class BackupSettings {
         return new Access(
                 () -> S3Login.parse(secret(file, ErrorCode.STORE_FAILED), file.toString()),
                 Optional.ofNullable(store.region()),
-                path(key + ".ca", store.ca()).map(BackupSettings::trust));
+                path(key + ".ca", store.ca()).map(BackupSettings::trust),
+                proxy(key, store));
+    }
+
+    private static Function<URI, Optional<HttpProxy>> proxy(String key, Store store) {
+        Optional<Path> file = path(key + ".proxy-file", store.proxyFile());
+        if (store.proxy() == null) {
+            return endpoint ->
+                    file.isPresent()
+                            ? HttpProxy.ofSetting(
+                                    file.get().toString(),
+                                    secret(file.get(), ErrorCode.STORE_FAILED))
+                            : HttpProxy.ofEnvironment(System.getenv(), endpoint);
+        }
+        if (file.isPresent()) {
+            throw new MirachException(
+                    ErrorCode.INVALID_CONFIG, key + " has both proxy and proxy-file");
+        }
+        Optional<HttpProxy> proxy = HttpProxy.ofSetting(key + ".proxy", store.proxy());
+        return endpoint -> proxy;
     }
 
     private static KeyHolder transit(Transit written) {
@@ -172,9 +200,15 @@ public final class BackupSettings {
                             () -> login,
                             variable(env, "AWS_REGION")
                                     .or(() -> variable(env, "AWS_DEFAULT_REGION")),
-                            variable(env, "AWS_CA_BUNDLE")
-                                    .map(Path::of)
-                                    .map(BackupSettings::trust));
+                            variable(env, "AWS_CA_BUNDLE").map(Path::of).map(BackupSettings::trust),
+                            endpoint ->
+                                    variable(env, HttpProxy.VARIABLE)
+                                            .map(
+                                                    text ->
+                                                            HttpProxy.ofSetting(
+                                                                    HttpProxy.VARIABLE, text))
+                                            .orElseGet(
+                                                    () -> HttpProxy.ofEnvironment(env, endpoint)));
                 },
                 () ->
                         files.orElseThrow(
@@ -268,7 +302,12 @@ public final class BackupSettings {
         }
         S3Address place = S3Address.parse(address);
         Access access = stores.apply(storeName);
-        return new S3Store(place, access.login(), access.region(), access.trust());
+        return new S3Store(
+                place,
+                access.login(),
+                access.region(),
+                access.trust(),
+                access.proxy().apply(place.endpoint()));
     }
 
     /** For the key officer: the holder of a key, or of a kind of keys. */

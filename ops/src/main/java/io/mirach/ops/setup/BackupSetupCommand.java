@@ -95,12 +95,16 @@ final class BackupSetupCommand implements Callable<Integer> {
         keys.restoreMissing(backups.keys());
         worker.start();
         machine.tell("the worker tests the store");
-        if (!backups.addStore(store).writable()) {
+        BackupStore added = backups.addStore(store);
+        if (!added.writable()) {
             throw new MirachException(
                             ErrorCode.STORE_FAILED,
                             "backup store "
                                     + store.name()
-                                    + " was added, but the worker can only read it")
+                                    + " was added, but the worker can only read it"
+                                    + added.writeProblem()
+                                            .map(why -> ": " + why.message())
+                                            .orElse(""))
                     .withRemedy(
                             "give it write access and free space, then run this command again; see docs/backup-stores.md");
         }

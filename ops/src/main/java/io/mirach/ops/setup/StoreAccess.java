@@ -3,6 +3,7 @@ package io.mirach.ops.setup;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.mirach.admin.backup.AddStoreRequest;
 import io.mirach.backup.BackupSettings;
+import io.mirach.backup.store.HttpProxy;
 import io.mirach.backup.store.ObjectStore;
 import io.mirach.backup.store.S3Address;
 import io.mirach.backup.store.S3Login;
@@ -147,6 +148,14 @@ record StoreAccess(Service worker, String address, String defaultName) {
 
         Map<String, String> trial = new HashMap<>(secrets);
         trial.putAll(Map.of("AWS_REGION", region, "AWS_CA_BUNDLE", authority));
+        Path proxyFile = directory.resolve(store + "@proxy");
+        Optional<String> proxy =
+                proxy(
+                        variables,
+                        entry.has("proxy-file")
+                                ? PrivateFiles.readSecret(proxyFile)
+                                : Optional.empty());
+        proxy.ifPresent(url -> trial.put(HttpProxy.VARIABLE, url));
         machine.tell("trying the credentials");
         try (ObjectStore objects =
                 BackupSettings.ofEnvironment(Optional.empty(), trial).open(store, address)) {
@@ -166,6 +175,10 @@ record StoreAccess(Service worker, String address, String defaultName) {
                         .map(each -> each.getKey() + "=\"" + each.getValue() + "\"\n")
                         .collect(Collectors.joining()));
         entry.put("credentials-file", file.toString());
+        if (proxy.isPresent()) {
+            PrivateFiles.replace(proxyFile, proxy.get().strip() + "\n");
+            entry.put("proxy-file", proxyFile.toString());
+        }
         if (!region.isEmpty()) {
             entry.put("region", region);
         }
@@ -179,6 +192,18 @@ record StoreAccess(Service worker, String address, String defaultName) {
                             .collect(Collectors.joining()));
             entry.put("ca", copy.toString());
         }
+    }
+
+    /** The worker's service does not inherit this command's variables. */
+    private Optional<String> proxy(Map<String, String> variables, Optional<String> saved) {
+        return Optional.ofNullable(variables.get(HttpProxy.VARIABLE))
+                .or(
+                        () ->
+                                HttpProxy.ofEnvironment(
+                                                variables, S3Address.parse(address).endpoint())
+                                        .filter(HttpProxy::isNeeded)
+                                        .map(HttpProxy::secretUrl))
+                .or(() -> saved);
     }
 
     private S3Login login(Map<String, String> variables, Optional<String> saved) {

@@ -1,8 +1,15 @@
 package io.mirach.backup.store;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.HttpURLConnection;
+import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
+import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
@@ -11,6 +18,7 @@ import software.amazon.awssdk.awscore.defaultsmode.DefaultsMode;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
+import software.amazon.awssdk.http.SdkHttpClient;
 import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
 import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.regions.Region;
@@ -24,6 +32,9 @@ import software.amazon.awssdk.services.s3.S3Client;
 public final class S3Connection {
     static final Duration LIMIT = Duration.ofMinutes(2);
 
+    static final int CONNECT_MS = 5_000;
+    private static final int IDLE_MS = 30_000;
+
     private S3Connection() {}
 
     /**
@@ -36,15 +47,10 @@ public final class S3Connection {
             S3Address address,
             Supplier<S3Login> login,
             Optional<String> region,
-            Optional<TrustManager> trust) {
-        UrlConnectionHttpClient.Builder http =
-                UrlConnectionHttpClient.builder()
-                        .connectionTimeout(Duration.ofSeconds(5))
-                        .socketTimeout(Duration.ofSeconds(30))
-                        .proxyConfiguration(proxy -> proxy.useEnvironmentVariablesValues(false));
-        trust.ifPresent(own -> http.tlsTrustManagersProvider(() -> new TrustManager[] {own}));
+            Optional<TrustManager> trust,
+            Optional<HttpProxy> proxy) {
         return S3Client.builder()
-                .httpClientBuilder(http)
+                .httpClient(proxy.map(way -> through(way, trust)).orElseGet(() -> direct(trust)))
                 .endpointOverride(address.endpoint())
                 .region(Region.of(region.orElseGet(address::likelyRegion)))
                 .credentialsProvider(() -> credentials(login.get()))
@@ -65,6 +71,45 @@ public final class S3Connection {
                                         .retryStrategy(AwsRetryStrategy.standardRetryStrategy())
                                         .apiCallTimeout(LIMIT))
                 .build();
+    }
+
+    private static SdkHttpClient direct(Optional<TrustManager> trust) {
+        UrlConnectionHttpClient.Builder http =
+                UrlConnectionHttpClient.builder()
+                        .connectionTimeout(Duration.ofMillis(CONNECT_MS))
+                        .socketTimeout(Duration.ofMillis(IDLE_MS))
+                        .proxyConfiguration(proxy -> proxy.useEnvironmentVariablesValues(false));
+        trust.ifPresent(own -> http.tlsTrustManagersProvider(() -> new TrustManager[] {own}));
+        return http.build();
+    }
+
+    /** The SDK's own setting can neither answer a proxy's challenge nor choose for each request. */
+    private static SdkHttpClient through(HttpProxy proxy, Optional<TrustManager> trust) {
+        Optional<SSLSocketFactory> tls = trust.map(S3Connection::sockets);
+        return UrlConnectionHttpClient.create(
+                request -> {
+                    try {
+                        HttpURLConnection http = proxy.open(request);
+                        if (http instanceof HttpsURLConnection https) {
+                            tls.ifPresent(https::setSSLSocketFactory);
+                        }
+                        http.setConnectTimeout(CONNECT_MS);
+                        http.setReadTimeout(IDLE_MS);
+                        return http;
+                    } catch (IOException failure) {
+                        throw new UncheckedIOException(failure);
+                    }
+                });
+    }
+
+    private static SSLSocketFactory sockets(TrustManager trust) {
+        try {
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(null, new TrustManager[] {trust}, null);
+            return context.getSocketFactory();
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("every Java has TLS", e);
+        }
     }
 
     private static AwsCredentials credentials(S3Login login) {

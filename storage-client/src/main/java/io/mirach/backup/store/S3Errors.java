@@ -77,6 +77,12 @@ final class S3Errors {
                 remedy = "name the server's CA, or write s3+http:// if it has no TLS" + MANUAL;
             }
         }
+        if (why.matches("(?s)407.*|.*(Unable to tunnel|proxy authentication).*")) {
+            remedy =
+                    "check the proxy's credentials, and that it admits "
+                            + address.endpoint()
+                            + MANUAL;
+        }
         return new MirachException(
                         ErrorCode.STORE_FAILED,
                         "backup store "
@@ -111,7 +117,7 @@ final class S3Errors {
     }
 
     static boolean isRefusal(S3Exception answer) {
-        return Set.of(301, 400, 401, 403, 405, 409, 501).contains(answer.statusCode());
+        return Set.of(301, 400, 401, 403, 405, 407, 409, 501).contains(answer.statusCode());
     }
 
     /** Not any 404, which may be a proxy's, or for the bucket. */

@@ -52,6 +52,7 @@ public final class S3Store implements ObjectStore {
 
     private final S3Address address;
     private final String bucket;
+    private final Optional<HttpProxy> proxy;
     private final S3Client s3;
     private final Deadline deadline = new Deadline(S3Connection.LIMIT);
     private volatile boolean lacksVersions;
@@ -61,10 +62,12 @@ public final class S3Store implements ObjectStore {
             S3Address address,
             Supplier<S3Login> login,
             Optional<String> region,
-            Optional<TrustManager> trust) {
+            Optional<TrustManager> trust,
+            Optional<HttpProxy> proxy) {
+        this.proxy = proxy;
         this.address = address;
         this.bucket = address.bucket();
-        this.s3 = S3Connection.open(address, login, region, trust);
+        this.s3 = S3Connection.open(address, login, region, trust, proxy);
     }
 
     @Override
@@ -428,7 +431,9 @@ public final class S3Store implements ObjectStore {
         } catch (MirachException own) {
             throw own;
         } catch (IOException | RuntimeException failure) {
-            throw S3Errors.failed(address, what, permission, failure);
+            proxy.ifPresent(HttpProxy::failed);
+            throw S3Errors.failed(
+                    address, what + proxy.map(HttpProxy::route).orElse(""), permission, failure);
         }
     }
 

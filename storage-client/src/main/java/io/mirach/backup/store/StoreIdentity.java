@@ -1,5 +1,7 @@
 package io.mirach.backup.store;
 
+import io.mirach.admin.backup.work.Problems;
+import io.mirach.backup.format.ChainNames;
 import io.mirach.model.backup.BackupStore;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
@@ -41,8 +43,12 @@ public final class StoreIdentity {
         try {
             store.put(test, bytes, bytes.length, 0);
         } catch (MirachException failure) {
+            if (known.isEmpty() || StoreFault.THROTTLED.caused(failure)) {
+                throw failure;
+            }
             // Also if it is full: its backups must be within reach.
-            return new BackupStore(name, address, known.orElseThrow(() -> failure), false, false);
+            return new BackupStore(
+                    name, address, known.get(), false, false, Optional.of(Problems.of(failure)));
         }
         expect(holds(store, test, bytes), "does not give back what was written");
         expect(store.list(TESTS).contains(test), "does not list what was written");
@@ -114,6 +120,27 @@ public final class StoreIdentity {
         }
     }
 
+    /**
+     * For readers, whose keys prove each object: a store that has chains may have a damaged
+     * identity. Another store's identity, or an unknown format, still fails.
+     *
+     * @return what is wrong with the identity
+     */
+    public static Optional<String> requireReadable(
+            ObjectStore store, Optional<BackupStore> expected) {
+        try {
+            expected.ifPresentOrElse(known -> require(store, known), () -> read(store));
+            return Optional.empty();
+        } catch (MirachException failure) {
+            if (!StoreFault.mayBeOfOneObject(failure)
+                    || store.folders().stream()
+                            .allMatch(name -> ChainNames.chainOf(name).isEmpty())) {
+                throw failure;
+            }
+            return Optional.of(String.valueOf(failure.getMessage()));
+        }
+    }
+
     private static Optional<UUID> find(ObjectStore store, Optional<BackupStore> expected) {
         try {
             return store.get(
@@ -128,9 +155,16 @@ public final class StoreIdentity {
                     });
         } catch (MirachException failure) {
             if (failure.code() != ErrorCode.BACKUP_DAMAGED) {
-                throw failure;
+                throw StoreFault.IO_ERROR.caused(failure) && expected.isPresent()
+                        ? failure.withRemedy(
+                                failure.remedy()
+                                        + "; if only "
+                                        + NAME
+                                        + " is lost, "
+                                        + rewrite(expected))
+                        : failure;
             }
-            throw failure.getCause() instanceof MirachException wrong ? wrong : damaged();
+            throw failure.getCause() instanceof MirachException wrong ? wrong : damaged(expected);
         }
     }
 
@@ -140,7 +174,7 @@ public final class StoreIdentity {
             content =
                     bytes.length > MAX_BYTES ? null : Json.mapper().readValue(bytes, Content.class);
         } catch (IOException malformed) {
-            throw damaged();
+            throw damaged(expected);
         }
         if (content != null && content.format() != FORMAT) {
             throw new MirachException(
@@ -152,7 +186,7 @@ public final class StoreIdentity {
                     .withRemedy("use a newer release of Mirach");
         }
         if (content == null || content.id() == null) {
-            throw damaged();
+            throw damaged(expected);
         }
         if (expected.isPresent() && !expected.get().id().equals(content.id())) {
             throw wrongPlace(
@@ -167,10 +201,24 @@ public final class StoreIdentity {
         return content.id();
     }
 
-    private static MirachException damaged() {
+    private static MirachException damaged(Optional<BackupStore> expected) {
         return new MirachException(
-                        ErrorCode.STORE_FAILED, "the backup store's " + NAME + " is damaged")
-                .withRemedy("write it again: see docs/backup-stores.md");
+                        ErrorCode.STORE_FAILED,
+                        "the backup store's " + NAME + " is damaged",
+                        StoreFault.IO_ERROR.of(new IOException("malformed")))
+                .withRemedy(rewrite(expected));
+    }
+
+    private static String rewrite(Optional<BackupStore> expected) {
+        return "write it again"
+                + expected.map(
+                                known ->
+                                        " as "
+                                                + Json.mapper()
+                                                        .valueToTree(
+                                                                new Content(FORMAT, known.id())))
+                        .orElse("")
+                + ": see docs/backup-stores.md";
     }
 
     private static MirachException wrongPlace(String why) {

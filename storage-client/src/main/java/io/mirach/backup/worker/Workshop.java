@@ -73,7 +73,8 @@ class Workshop implements AutoCloseable {
     }
 
     Catalog catalog(BackupStore store) {
-        ObjectStore objects = checked(store);
+        ObjectStore objects = unchecked(store.name(), store.address());
+        StoreIdentity.requireReadable(objects, Optional.of(store));
         return catalogs.computeIfAbsent(store, same -> new Catalog(objects, keys()));
     }
 

@@ -40,7 +40,7 @@ record DirectStore(ObjectStore objects, KeyWrapper keys) implements AutoCloseabl
                                 : Path.of(address).toAbsolutePath().normalize().toString(),
                         warn);
         try {
-            StoreIdentity.read(objects);
+            StoreIdentity.requireReadable(objects, Optional.empty()).ifPresent(warn);
         } catch (MirachException e) {
             objects.close();
             throw e;

@@ -93,6 +93,7 @@ final class StoreCommands {
                             + name
                             + "; "
                             + (store.writable() ? locks : "it can only be read"));
+            BackupWording.print(name, store.writeProblem(), out);
         }
     }
 

@@ -18,6 +18,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
@@ -109,6 +110,21 @@ class DirectoryStoreTest {
         fails(ErrorCode.BACKUP_DAMAGED, "cannot read", () -> store.get("loop/a", bytes -> bytes));
         fails(ErrorCode.BACKUP_DAMAGED, "cannot list", () -> store.list("loop"));
         assertThat(store.folders()).containsExactly("loop");
+    }
+
+    @Test
+    void aDamagedIdentityStopsWritersButNotReaders() throws IOException {
+        Path file = Files.writeString(root.resolve(StoreIdentity.NAME), "rot");
+        Optional<BackupStore> known = Optional.of(added);
+        fails(ErrorCode.STORE_FAILED, "damaged", () -> StoreIdentity.requireReadable(store, known));
+        store.put(new UUID(1, 1) + "/keys/1", BYTES, 3, 0);
+        assertThat(StoreIdentity.requireReadable(store, known)).isPresent();
+        fails(ErrorCode.STORE_FAILED, "damaged", () -> StoreIdentity.require(store, added));
+        Files.writeString(file, "{\"format\":1,\"id\":\"" + new UUID(2, 2) + "\"}");
+        fails(
+                ErrorCode.STORE_FAILED,
+                "not the store",
+                () -> StoreIdentity.requireReadable(store, known));
     }
 
     @Test

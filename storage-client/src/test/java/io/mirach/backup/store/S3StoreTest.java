@@ -4,14 +4,18 @@ import static io.mirach.backup.Failures.fails;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
+import io.mirach.backup.BackupSettings;
 import io.mirach.model.backup.BackupStore;
 import io.mirach.protocol.ErrorCode;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -27,6 +31,7 @@ class S3StoreTest {
     private record Answer(int status, String body, int missingBytes) {}
 
     private volatile Function<String, Answer> answers;
+    private volatile String proxyLogin;
     private HttpServer server;
     private ObjectStore store;
 
@@ -37,6 +42,7 @@ class S3StoreTest {
                 "/",
                 exchange -> {
                     exchange.getRequestBody().readAllBytes();
+                    proxyLogin = exchange.getRequestHeaders().getFirst("Proxy-Authorization");
                     Answer answer =
                             answers.apply(
                                     exchange.getRequestMethod() + " " + exchange.getRequestURI());
@@ -53,6 +59,7 @@ class S3StoreTest {
                         S3Address.parse(
                                 "s3+http://127.0.0.1:" + server.getAddress().getPort() + "/bucket"),
                         () -> new S3Login("key", "SECRET", Optional.empty()),
+                        Optional.empty(),
                         Optional.empty(),
                         Optional.empty());
     }
@@ -142,6 +149,54 @@ class S3StoreTest {
         assertThat(messages).hasSize(2).allMatch(message -> message.contains("retrying"));
     }
 
+    private static List<String> folders(int port, Map<String, String> variables) {
+        Map<String, String> env = new HashMap<>(variables);
+        env.putAll(Map.of("AWS_ACCESS_KEY_ID", "key", "AWS_SECRET_ACCESS_KEY", "SECRET"));
+        try (ObjectStore far =
+                BackupSettings.ofEnvironment(Optional.empty(), env)
+                        .open("s", "s3+http://127.0.0.1:" + port + "/bucket")) {
+            return far.folders();
+        }
+    }
+
+    @Test
+    void aStoresOwnProxyIsAlwaysUsedAndTheMachinesOnlyIfNeeded() throws IOException {
+        answers =
+                request ->
+                        list(
+                                false,
+                                "<CommonPrefixes><Prefix>"
+                                        + (request.startsWith("GET http:") ? "proxy" : "direct")
+                                        + "/</Prefix></CommonPrefixes>");
+        int open = server.getAddress().getPort();
+        String proxy = "http://me:SECRET%40@127.0.0.1:" + open;
+        assertThat(folders(open, Map.of(HttpProxy.VARIABLE, proxy))).containsExactly("proxy");
+        assertThat(proxyLogin.substring("Basic ".length()))
+                .asBase64Decoded()
+                .asString()
+                .isEqualTo("me:SECRET@");
+        assertThat(folders(open, Map.of("HTTP_PROXY", proxy))).containsExactly("direct");
+        assertThat(proxyLogin).isNull();
+        try (Socket deaf = new Socket()) {
+            deaf.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+            int closed = deaf.getLocalPort();
+            assertThat(folders(closed, Map.of("HTTP_PROXY", proxy))).containsExactly("proxy");
+            fails(
+                    ErrorCode.STORE_FAILED,
+                    "refused",
+                    () -> folders(closed, Map.of("HTTP_PROXY", proxy, "no_proxy", "a, 127.0.0.1")));
+        }
+        answers = request -> new Answer(407, "no", 0);
+        fails(
+                ErrorCode.STORE_FAILED,
+                "through the proxy 127",
+                () -> folders(open, Map.of(HttpProxy.VARIABLE, proxy)));
+        fails(
+                ErrorCode.INVALID_CONFIG,
+                "must be",
+                () -> HttpProxy.ofSetting("proxy", proxy + " x"));
+    }
+
     @Test
     void aListThatRepeatsItselfFails() {
         answers = request -> list(true, "<NextKeyMarker>a/1</NextKeyMarker>");
@@ -172,7 +227,9 @@ class S3StoreTest {
                             ? list(false, "<Version><Key>a</Key><VersionId>1</VersionId></Version>")
                             : error(403, "AccessDenied");
                 };
-        assertThat(StoreIdentity.probe(store, "s", "there"))
+        BackupStore added = StoreIdentity.probe(store, "s", "there");
+        assertThat(added.writeProblem().orElseThrow().message()).contains("s3:PutObject");
+        assertThat(added.withoutProblem())
                 .isEqualTo(new BackupStore("s", "there", id, false, false));
         fails(ErrorCode.STORE_FAILED, "AccessDenied", () -> store.delete("a"));
         fails(

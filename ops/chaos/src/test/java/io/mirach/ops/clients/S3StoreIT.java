@@ -167,7 +167,8 @@ class S3StoreIT {
                                 null,
                                 Map.of(
                                         "s",
-                                        new BackupSettings.Store(file.toString(), null, null))));
+                                        new BackupSettings.Store(
+                                                file.toString(), null, null, null, null))));
         try (ObjectStore store = settings.open("s", address);
                 ObjectStore none = open(address + "-not")) {
             fails(ErrorCode.STORE_FAILED, "does not exist", () -> store.get("a", bytes -> bytes));

@@ -1,7 +1,9 @@
 package io.mirach.model.backup;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.VolumeName;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 
 /**
@@ -12,11 +14,27 @@ import java.util.UUID;
  * @param id as in its {@code store.json}
  * @param writable whether a worker could write to it when it was added
  * @param locks whether it refused to delete a locked object then
+ * @param writeProblem why it could not be written; only in the answer to adding it
  */
-public record BackupStore(String name, String address, UUID id, boolean writable, boolean locks) {
+public record BackupStore(
+        String name,
+        String address,
+        UUID id,
+        boolean writable,
+        boolean locks,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Problem> writeProblem) {
     public BackupStore {
         VolumeName.check(name);
         Objects.requireNonNull(address, "address");
         Objects.requireNonNull(id, "id");
+    }
+
+    public BackupStore(String name, String address, UUID id, boolean writable, boolean locks) {
+        this(name, address, id, writable, locks, Optional.empty());
+    }
+
+    /** As the cluster records it. */
+    public BackupStore withoutProblem() {
+        return new BackupStore(name, address, id, writable, locks);
     }
 }

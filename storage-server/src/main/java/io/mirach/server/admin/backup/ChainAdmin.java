@@ -54,7 +54,7 @@ public final class ChainAdmin {
                 desk.ask(
                         new BackupJob.TryStore(request.name(), request.address(), known),
                         BackupStore.class);
-        desk.change(new BackupChange.AddStore(store));
+        desk.change(new BackupChange.AddStore(store.withoutProblem()));
         return store;
     }
 

@@ -60,6 +60,7 @@ public final class S3Server implements AutoCloseable {
                         S3Address.parse(address(READY)),
                         () -> login,
                         Optional.empty(),
+                        Optional.empty(),
                         Optional.empty());
     }
 
