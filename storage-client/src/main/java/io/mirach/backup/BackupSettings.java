@@ -2,7 +2,9 @@ package io.mirach.backup;
 
 import io.mirach.backup.key.KeyFiles;
 import io.mirach.backup.key.KeyHolder;
+import io.mirach.backup.key.KeyVersion;
 import io.mirach.backup.key.KeyWrapper;
+import io.mirach.backup.key.TokenFile;
 import io.mirach.backup.key.TransitKeys;
 import io.mirach.backup.key.TransitService;
 import io.mirach.backup.store.Deadline;
@@ -176,7 +178,7 @@ public final class BackupSettings {
                         ConfigFile.required("backups.transit.address", written.address()),
                         Objects.requireNonNullElse(written.mount(), TransitKeys.KIND),
                         Optional.ofNullable(written.namespace()),
-                        () -> secret(token, ErrorCode.KEY_UNAVAILABLE),
+                        new TokenFile(token)::read,
                         path("backups.transit.ca", written.ca()).map(BackupSettings::trust)));
     }
 
@@ -321,6 +323,16 @@ public final class BackupSettings {
             @Override
             public WrappedKey wrap(String key, byte[] plain) {
                 return holder(key).wrap(key, plain);
+            }
+
+            @Override
+            public WrappedKey wrapLike(WrappedKey sample, byte[] plain) {
+                return holder(sample.key()).wrapLike(sample, plain);
+            }
+
+            @Override
+            public KeyVersion versionOf(WrappedKey wrapped) {
+                return holder(wrapped.key()).versionOf(wrapped);
             }
 
             @Override

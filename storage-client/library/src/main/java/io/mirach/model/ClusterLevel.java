@@ -41,6 +41,9 @@ public record ClusterLevel(int inForce, int required) {
     /** From this level on sites exchange marks about promotions and demotions between backups. */
     public static final int HANDOVERS = 5;
 
+    /** From this level on workers survey key versions, and a new one waits for its check. */
+    public static final int KEY_VERSIONS = 5;
+
     /** From this level on the meta leader answers dry runs. */
     public static final int DRY_RUNS = 5;
 

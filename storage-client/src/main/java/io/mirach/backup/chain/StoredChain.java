@@ -11,10 +11,8 @@ import io.mirach.model.BlockRange;
 import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.Manifest;
 import io.mirach.model.backup.Piece;
-import io.mirach.model.backup.WrappedKey;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -45,7 +43,12 @@ public final class StoredChain {
             String name = names.key(numbers.get(i));
             try {
                 Optional<byte[]> key =
-                        anyVersion(store, name, bytes -> unwrap(name, bytes, wrapper));
+                        anyVersion(
+                                store,
+                                name,
+                                bytes ->
+                                        ChainKeys.unwrap(
+                                                name, KeyObject.parse(name, bytes), wrapper));
                 if (key.isPresent()) {
                     return new StoredChain(store, id, key.get());
                 }
@@ -64,21 +67,11 @@ public final class StoredChain {
                 : Sealed.damaged(names.key(1), "is missing");
     }
 
-    private static byte[] unwrap(String name, byte[] bytes, KeyWrapper wrapper) {
-        KeyObject found = KeyObject.parse(name, bytes);
-        byte[] key = wrapper.unwrap(found.wrapped());
-        if (!found.equals(KeyObject.of(name, found.wrapped(), new ChainKey(key)))) {
-            throw Sealed.damaged(name, "was changed, or written with another name");
-        }
-        return key;
-    }
-
     /**
      * Tries older versions whatever the reader has against a newer one: else an object that claims
      * an unknown format or key would hide a locked one.
      */
-    private static <T> Optional<T> anyVersion(
-            ObjectStore store, String name, Function<byte[], T> reader) {
+    static <T> Optional<T> anyVersion(ObjectStore store, String name, Function<byte[], T> reader) {
         AtomicReference<MirachException> refusal = new AtomicReference<>();
         try {
             return store.get(
@@ -114,7 +107,7 @@ public final class StoredChain {
         return numbersIn(store, new ChainNames(id).manifests());
     }
 
-    private static List<Long> numbersIn(ObjectStore store, String folder) {
+    static List<Long> numbersIn(ObjectStore store, String folder) {
         return store.list(folder).stream()
                 .flatMapToLong(
                         name ->
@@ -178,16 +171,6 @@ public final class StoredChain {
     /** False if it is locked. */
     public boolean unpublish(long number) {
         return store.delete(names.manifest(number));
-    }
-
-    /** Unless it is there and sound. */
-    public void putKey(int number, WrappedKey wrapped) {
-        String name = names.key(number);
-        byte[] bytes = KeyObject.of(name, wrapped, key).bytes();
-        if (!ifSound(() -> store.get(name, found -> Arrays.equals(found, bytes)).orElse(false))
-                .orElse(false)) {
-            store.put(name, bytes, bytes.length, 0);
-        }
     }
 
     /** Locks its wrapped keys and {@code store.json}. */

@@ -2,6 +2,7 @@ package io.mirach.backup.key;
 
 import io.mirach.backup.store.Deadline;
 import io.mirach.model.backup.WrappedKey;
+import io.mirach.model.trust.Sha256;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.tls.PrivateFiles;
@@ -18,6 +19,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import javax.crypto.AEADBadTagException;
@@ -57,34 +59,57 @@ public final class KeyFiles implements KeyHolder {
 
     @Override
     public WrappedKey wrap(String key, byte[] plain) {
-        return call(
-                () -> {
-                    byte[] sealed =
-                            Arrays.copyOf(
-                                    KeyBytes.random(NONCE_BYTES),
-                                    NONCE_BYTES + plain.length + TAG_BYTES);
-                    cipher(Cipher.ENCRYPT_MODE, key, newest(key), sealed)
-                            .doFinal(plain, 0, plain.length, sealed, NONCE_BYTES);
-                    return new WrappedKey(
-                            key,
-                            Base64.getEncoder().encodeToString(sealed),
-                            KeyBytes.checkOf(plain));
-                });
+        return call(() -> seal(key, newest(key), plain));
+    }
+
+    @Override
+    public WrappedKey wrapLike(WrappedKey sample, byte[] plain) {
+        return call(() -> seal(sample.key(), lineOf(sample, versions(sample.key())), plain));
+    }
+
+    private static WrappedKey seal(String key, String version, byte[] plain)
+            throws GeneralSecurityException {
+        byte[] sealed =
+                Arrays.copyOf(KeyBytes.random(NONCE_BYTES), NONCE_BYTES + plain.length + TAG_BYTES);
+        cipher(Cipher.ENCRYPT_MODE, key, version, sealed)
+                .doFinal(plain, 0, plain.length, sealed, NONCE_BYTES);
+        return new WrappedKey(
+                key, Base64.getEncoder().encodeToString(sealed), KeyBytes.checkOf(plain));
     }
 
     @Override
     public byte[] unwrap(WrappedKey wrapped) {
         return call(
                 () -> {
-                    for (String version : versions(wrapped.key())) {
-                        Optional<byte[]> plain = open(wrapped, version);
-                        if (plain.isPresent()) {
-                            return KeyBytes.checked(wrapped, plain.get());
-                        }
-                    }
-                    throw KeyBytes.wrongKey(
-                            fileOf(wrapped.key()) + " is the wrong key, or lacks a version");
+                    String line = lineOf(wrapped, versions(wrapped.key()));
+                    return KeyBytes.checked(wrapped, open(wrapped, line).orElseThrow());
                 });
+    }
+
+    @Override
+    public KeyVersion versionOf(WrappedKey wrapped) {
+        return call(
+                () -> {
+                    List<String> lines = versions(wrapped.key());
+                    int index = lines.lastIndexOf(lineOf(wrapped, lines));
+                    List<String> ids = lines.stream().map(KeyFiles::idOf).toList();
+                    return new KeyVersion(ids.get(index), index + 1, ids.subList(0, index));
+                });
+    }
+
+    /** A fingerprint, since a line's number changes when older lines are deleted. */
+    private static String idOf(String line) {
+        return Sha256.ofText("mirach key version " + line.toLowerCase(Locale.ROOT))
+                .substring(0, 12);
+    }
+
+    private String lineOf(WrappedKey wrapped, List<String> lines) throws GeneralSecurityException {
+        for (String line : lines) {
+            if (open(wrapped, line).isPresent()) {
+                return line;
+            }
+        }
+        throw KeyBytes.wrongKey(fileOf(wrapped.key()) + " is the wrong key, or lacks a version");
     }
 
     /** Whether this copy's newest version has wrapped it. */

@@ -12,6 +12,16 @@ public interface KeyWrapper {
     /** By the newest version of that key. */
     WrappedKey wrap(String key, byte[] plain);
 
+    /** By the version that wrapped the sample. Fails unless the sample unwraps. */
+    WrappedKey wrapLike(WrappedKey sample, byte[] plain);
+
+    /** The version that wrapped it. Only {@link #unwrap} shows that it can still be used. */
+    KeyVersion versionOf(WrappedKey wrapped);
+
+    default KeyVersion newestVersion(String key) {
+        return versionOf(wrap(key, new byte[32]));
+    }
+
     /** Only what has the check value. */
     byte[] unwrap(WrappedKey wrapped);
 

@@ -6,13 +6,18 @@ import io.mirach.model.backup.WrappedKey;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.util.Base64;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Wrapping keys that never leave the transit engine of Vault or OpenBao. */
 public final class TransitKeys implements KeyHolder {
     public static final String KIND = "transit";
 
+    private static final int NEWEST = 0;
+    private static final Pattern VERSION = Pattern.compile("vault:v([1-9][0-9]{0,6}):");
     private static final String NO_CIPHER_TEXT = "vault:v1:" + "A".repeat(80);
 
     private final TransitService service;
@@ -28,6 +33,32 @@ public final class TransitKeys implements KeyHolder {
 
     @Override
     public WrappedKey wrap(String key, byte[] plain) {
+        return wrap(key, NEWEST, plain);
+    }
+
+    @Override
+    public WrappedKey wrapLike(WrappedKey sample, byte[] plain) {
+        unwrap(sample);
+        KeyVersion version = versionOf(sample);
+        WrappedKey wrapped = wrap(sample.key(), version.rank(), plain);
+        if (!versionOf(wrapped).equals(version)) {
+            throw new MirachException(
+                    ErrorCode.KEY_UNAVAILABLE,
+                    "the key service " + service + " ignores key_version");
+        }
+        return wrapped;
+    }
+
+    @Override
+    public KeyVersion versionOf(WrappedKey wrapped) {
+        Matcher prefix = VERSION.matcher(wrapped.wrapped());
+        if (!prefix.lookingAt()) {
+            throw KeyBytes.wrongKey("a ciphertext of key " + wrapped.key() + " names no version");
+        }
+        return new KeyVersion("v" + prefix.group(1), Integer.parseInt(prefix.group(1)), List.of());
+    }
+
+    private WrappedKey wrap(String key, int version, byte[] plain) {
         // Vault makes a missing key if the token may. It heeds the type only then, and knows no
         // such type.
         Answer answer =
@@ -36,6 +67,8 @@ public final class TransitKeys implements KeyHolder {
                         Map.of(
                                 "plaintext",
                                 Base64.getEncoder().encodeToString(plain),
+                                "key_version",
+                                version,
                                 "type",
                                 "never-create"));
         return new WrappedKey(

@@ -105,19 +105,22 @@ final class BackingUp {
     private StoredChain chain(ObjectStore store, BackupJob.Source source) {
         UUID id = source.backup().id().chain();
         ChainTerms terms = source.backup().terms();
+        DataKeys keys = new DataKeys(store, shop.keys());
         WrappedChainKey key =
                 source.key()
                         .orElseGet(
                                 () -> {
                                     WrappedChainKey first =
                                             new WrappedChainKey(
-                                                    1, source.rotation(), shop.newKey(terms.key()));
+                                                    1,
+                                                    source.rotation(),
+                                                    keys.first(id, terms, source.sample()));
                                     running.log(new JobStep.Wrapped(id, first));
                                     return first;
                                 });
-        StoredChain chain = new StoredChain(store, id, shop.keys().unwrap(key.wrapped()));
+        StoredChain chain = new StoredChain(store, id, keys.unwrap(id, key));
         if (source.base().isEmpty()) {
-            chain.putKey(key.number(), key.wrapped());
+            keys.put(id, key);
             terms.origin().ifPresent(origin -> Marks.putPromoted(store, origin, id));
         }
         return chain;

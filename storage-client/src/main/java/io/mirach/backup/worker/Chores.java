@@ -24,7 +24,8 @@ final class Chores {
             return done(job, StoredChain.remove(store, job.chain()) ? 1 : 0, Set.of(), Set.of());
         }
         WrappedChainKey key = job.key().orElseThrow();
-        byte[] plain = shop.keys().unwrap(key.wrapped());
+        DataKeys keys = new DataKeys(store, shop.keys());
+        byte[] plain = keys.unwrap(job.chain(), key);
         StoredChain chain = new StoredChain(store, job.chain(), plain);
         switch (job.chore()) {
             case WRAP_AGAIN -> {
@@ -32,15 +33,15 @@ final class Chores {
                         new WrappedChainKey(
                                 key.number() + 1,
                                 (int) job.number(),
-                                shop.keys().wrap(key.wrapped().key(), plain));
-                putKey(chain, next, job);
+                                keys.wrap(key.wrapped().key(), job.sample(), plain));
+                putKey(keys, chain, next, job);
                 return new JobStep.Wrapped(job.chain(), next);
             }
             case UNPUBLISH -> job.backups().forEach(chain::unpublish);
             case SWEEP -> Sweep.run(chain, job.number(), job.backups(), job.settled());
             default -> {
                 // Backups never read it, and a restore cannot do without.
-                putKey(chain, key, job);
+                putKey(keys, chain, key, job);
                 Verification verification = new Verification(chain, shop.pace(), running);
                 Verification.Damage damage =
                         job.chore() == BackupJob.Chore.VERIFY
@@ -57,8 +58,9 @@ final class Chores {
                 Set.of());
     }
 
-    private static void putKey(StoredChain chain, WrappedChainKey key, BackupJob.Upkeep job) {
-        chain.putKey(key.number(), key.wrapped());
+    private static void putKey(
+            DataKeys keys, StoredChain chain, WrappedChainKey key, BackupJob.Upkeep job) {
+        keys.put(chain.id(), key);
         if (job.lockedUntilMs() > 0) {
             chain.lockKeys(job.lockedUntilMs() + Upload.LOCK_SPARE_MS);
         }

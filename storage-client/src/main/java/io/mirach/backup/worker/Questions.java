@@ -1,6 +1,7 @@
 package io.mirach.backup.worker;
 
 import io.mirach.admin.backup.work.BackupJob;
+import io.mirach.backup.chain.StoreKeys;
 import io.mirach.backup.store.StoreIdentity;
 import io.mirach.model.backup.BackupStore;
 import io.mirach.protocol.ErrorCode;
@@ -38,7 +39,14 @@ final class Questions {
         }
         if (job instanceof BackupJob.WrapSample sample) {
             sample.other().ifPresent(shop.keys()::unwrap);
-            return shop.newKey(sample.key());
+            return shop.keys().wrap(sample.key(), DataKeys.random());
+        }
+        if (job instanceof BackupJob.SurveyKeys survey) {
+            return new StoreKeys(shop.checked(survey.store()), shop.keys()).survey(survey);
+        }
+        if (job instanceof BackupJob.ListKeys list) {
+            return new StoreKeys(shop.checked(list.store()), shop.keys())
+                    .list(list.after(), list.limit());
         }
         String key = ((BackupJob.MissKey) job).key();
         return shop.keys()

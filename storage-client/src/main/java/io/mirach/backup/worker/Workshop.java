@@ -12,10 +12,8 @@ import io.mirach.client.MirachClient;
 import io.mirach.client.MirachClientConfig;
 import io.mirach.client.MirachClients;
 import io.mirach.model.backup.BackupStore;
-import io.mirach.model.backup.WrappedKey;
 import io.mirach.model.trust.Sha256;
 import io.mirach.transfer.VolumeConnection;
-import java.security.SecureRandom;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -24,8 +22,6 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** What the jobs of a worker share. A simulation overrides its I/O. Thread-safe; blocks. */
 class Workshop implements AutoCloseable {
-    private static final int KEY_BYTES = 32;
-    private static final SecureRandom RANDOM = new SecureRandom();
 
     private record Place(String name, String address) {}
 
@@ -50,12 +46,6 @@ class Workshop implements AutoCloseable {
 
     KeyWrapper keys() {
         return settings.keys();
-    }
-
-    WrappedKey newKey(String wrappingKey) {
-        byte[] plain = new byte[KEY_BYTES];
-        RANDOM.nextBytes(plain);
-        return keys().wrap(wrappingKey, plain);
     }
 
     ObjectStore unchecked(String name, String address) {

@@ -93,18 +93,20 @@ final class JobWatch {
         }
     }
 
-    /** Waits for a backup with a higher number, and says what it is. */
+    /** Waits for a backup with a higher number or in a later chain, and says what it is. */
     String backup(ChainView chain, long aboveNumber) throws InterruptedException {
         return backup(
                 chain,
-                now -> now.newest().filter(newest -> newest.number() > aboveNumber).isPresent());
+                now ->
+                        now.newest().map(BackupView::number).orElse(0L)
+                                > (now.id().equals(chain.id()) ? aboveNumber : 0));
     }
 
     String backup(ChainView chain, Predicate<ChainView> done) throws InterruptedException {
         ChainView last =
                 await(
                         "backing up " + Source.of(chain),
-                        () -> client.chain(chain.id()),
+                        () -> present(chain, done),
                         done.or(now -> !Source.hasSchedule(now)),
                         now -> new Standing(now.progress(), now.problem()));
         BackupView newest =
@@ -124,6 +126,31 @@ final class JobWatch {
                         newest.number(),
                         Wording.moment(newest.takenAtMs()),
                         ByteSize.format(newest.addedBytes()));
+    }
+
+    /** The chain, or the one that has replaced it before it was done, as after a change of key. */
+    private ChainView present(ChainView chain, Predicate<ChainView> done) {
+        ChainView now;
+        try {
+            now = client.chain(chain.id());
+        } catch (MirachException e) {
+            if (e.code() != ErrorCode.NO_SUCH_BACKUP) {
+                throw e;
+            }
+            // A chain that ends without a backup is removed.
+            return replacement(chain).orElseThrow(() -> e);
+        }
+        return Source.hasSchedule(now) || done.test(now) ? now : replacement(chain).orElse(now);
+    }
+
+    private Optional<ChainView> replacement(ChainView chain) {
+        return client.chains().stream()
+                .filter(Source::hasSchedule)
+                .filter(
+                        next ->
+                                next.volumeId() == chain.volumeId()
+                                        && next.store().equals(chain.store()))
+                .findFirst();
     }
 
     void upkeep(String doing, ChainView chain, Predicate<ChainView> done)

@@ -15,6 +15,7 @@ import io.mirach.cli.ChangeCommand;
 import io.mirach.cli.ReadCommand;
 import io.mirach.cli.Table;
 import io.mirach.model.VolumeLabels;
+import io.mirach.model.backup.Problem;
 import io.mirach.model.backup.WrappedKey;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -38,6 +39,7 @@ import picocli.CommandLine.Parameters;
             KeyCommands.Check.class,
             KeyCommands.Rotate.class,
             KeyCommands.Ls.class,
+            KeyUsageCommand.class,
             ErasureCommands.Ls.class,
             ErasureCommands.Certificate.class
         })
@@ -178,6 +180,10 @@ final class KeyCommands {
         }
     }
 
+    static String worded(Problem problem) {
+        return problem.message() + (problem.remedy().isEmpty() ? "" : "; " + problem.remedy());
+    }
+
     /** The same failure, with a further step in its remedy. */
     static MirachException then(MirachException failure, String step) {
         return failure.withRemedy(
@@ -241,21 +247,13 @@ final class KeyCommands {
                             KeyOptions.keyName(key), new KeyCheckRequest("THE SAMPLE, UNWRAPPED")));
         }
 
-        private KeyCheckRequest unwrapSample(AdminClient client) {
-            WrappedKey sample =
-                    find(client)
-                            .sample()
-                            .orElseThrow(
-                                    () ->
-                                            new MirachException(
-                                                            ErrorCode.CONFLICT,
-                                                            "key "
-                                                                    + key
-                                                                    + " came with a promotion, and has no sample")
-                                                    .withRemedy(
-                                                            "mirach key rotate "
-                                                                    + key
-                                                                    + " --existing"));
+        /** Whether Vault or another site has rotated the key, or it came with a promotion. */
+        private static boolean needsSample(KeyView view) {
+            return view.sample().isEmpty() || !view.sampleVersion().equals(view.newestVersion());
+        }
+
+        private KeyCheckRequest unwrapSample(KeyView view) {
+            WrappedKey sample = view.sample().orElseThrow();
             byte[] plain = keys.holder(spec, key).unwrap(sample);
             requireNewest(sample);
             return new KeyCheckRequest(HexFormat.of().formatHex(plain));
@@ -263,7 +261,11 @@ final class KeyCommands {
 
         @Override
         protected List<AdminCall> changes(AdminClient client) {
-            return List.of(BackupCalls.checkKey(key, unwrapSample(client)));
+            KeyView view = find(client);
+            return List.of(
+                    needsSample(view)
+                            ? BackupCalls.rotateKey(key)
+                            : BackupCalls.checkKey(key, unwrapSample(view)));
         }
 
         @Override
@@ -273,8 +275,11 @@ final class KeyCommands {
 
         @Override
         protected void change(AdminClient client, PrintWriter out) {
-            new BackupClient(client).checkKey(key, unwrapSample(client));
-            out.println("checked: " + keys.holder(spec, key).placeOf(key) + " works");
+            String place = keys.holder(spec, key).placeOf(key);
+            BackupClient backups = new BackupClient(client);
+            KeyView view = find(client);
+            backups.checkKey(key, unwrapSample(needsSample(view) ? backups.rotateKey(key) : view));
+            out.println("checked: " + place + " works");
         }
     }
 
@@ -339,6 +344,8 @@ final class KeyCommands {
                 rotated.sample().ifPresent(this::requireNewest);
             }
             adviseCheck(key, out);
+            out.println(
+                    "do so at every site that uses the key, and keep older versions until 'mirach key ls' shows BEHIND 0 at each");
         }
     }
 
@@ -346,8 +353,8 @@ final class KeyCommands {
             name = "ls",
             description = {
                 "List the backup keys.",
-                "BEHIND is the number of chains that still need a key version from"
-                        + " before the last rotation."
+                "BEHIND is the number of chains in the cluster's stores that may still need"
+                        + " an older key version. 'mirach key usage' lists them."
             },
             footer = {"", "Example:", "  mirach key ls"})
     static final class Ls extends ReadCommand<List<KeyView>> {
@@ -363,7 +370,8 @@ final class KeyCommands {
 
         @Override
         protected void print(List<KeyView> keys, PrintWriter out) {
-            Table table = new Table("KEY", "PROJECT", "VOLUME", "STATE", ">CHAINS", ">BEHIND");
+            Table table =
+                    new Table("KEY", "PROJECT", "VOLUME", "STATE", ">CHAINS", ">BEHIND", "VERSION");
             for (KeyView key : keys) {
                 table.row(
                         key.name(),
@@ -371,9 +379,27 @@ final class KeyCommands {
                         key.volume().orElse(""),
                         key.state().name().toLowerCase(Locale.ROOT),
                         key.chains(),
-                        key.chainsBehind());
+                        key.problem().isPresent()
+                                        && key.chainsBehind() == 0
+                                        && key.newestVersion().isPresent()
+                                ? "?"
+                                : key.chainsBehind(),
+                        key.newestVersion().orElse(""));
             }
             table.print(out, "");
+            for (KeyView key : keys) {
+                key.problem()
+                        .ifPresent(
+                                why ->
+                                        out.println(
+                                                "keep all versions of "
+                                                        + key.name()
+                                                        + ": "
+                                                        + worded(why)));
+                if (key.state() == KeyView.State.UNCHECKED) {
+                    out.println("check the off-site copy: mirach key check " + key.name());
+                }
+            }
         }
     }
 }

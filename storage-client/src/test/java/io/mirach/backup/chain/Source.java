@@ -80,7 +80,7 @@ final class Source {
 
     Source wrapBy(KeyFiles keys) {
         keyName = keys.create();
-        chain.putKey(1, keys.wrap(keyName, key));
+        new ChainKeys(chain.store, chain.id(), keys).add(keys.wrap(keyName, key), true, 0);
         return this;
     }
 

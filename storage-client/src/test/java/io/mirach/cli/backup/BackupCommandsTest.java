@@ -98,6 +98,25 @@ class BackupCommandsTest extends CliOnFakeServer {
     }
 
     @Test
+    void aRequestedBackupIsAwaitedInTheChainThatReplacesItsOwn() {
+        layOut("worker");
+        ChainView next =
+                chain(
+                        new UUID(2, 2),
+                        ChainView.State.SCHEDULED,
+                        1,
+                        Optional.empty(),
+                        Optional.empty());
+        server.on("GET " + CHAIN, ended(ID))
+                .on("GET " + CHAINS, List.of(ended(ID), next))
+                .on("GET " + CHAINS, List.of(scheduled(1, Optional.empty())))
+                .on("GET " + CHAINS, List.of(ended(ID)));
+
+        assertThat(mirach("backup now vm").out()).contains("has backup 1");
+        assertThat(mirach("backup now vm").err()).contains("ended before its backup was done");
+    }
+
+    @Test
     void aScheduleWithoutAStoreTakesTheOnlyWritableOne() {
         BackupStore paris = new BackupStore("paris", "/paris", ID, true, false);
         BackupStore rome = new BackupStore("rome", "/rome", ID, true, false);

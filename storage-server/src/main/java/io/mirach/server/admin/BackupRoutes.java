@@ -21,6 +21,7 @@ import io.mirach.admin.backup.RestoreView;
 import io.mirach.admin.backup.StandbyRequest;
 import io.mirach.admin.backup.StandbyView;
 import io.mirach.admin.backup.StoredChainView;
+import io.mirach.admin.backup.StoredKeyView;
 import io.mirach.admin.backup.UnprotectedView;
 import io.mirach.admin.backup.VolumeBackupsView;
 import io.mirach.admin.backup.work.JobReport;
@@ -282,10 +283,11 @@ final class BackupRoutes {
                 .lists(
                         KeyView.class,
                         (admin, request) ->
-                                Paging.byName(
-                                        request,
-                                        admin.backupDesk().reports().keys(),
-                                        KeyView::name));
+                                Paging.byName(request, admin.keyAdmin().keys(), KeyView::name));
+        routes.get(BackupPaths.STORED_KEYS, Permission.MAINTAIN)
+                .named("listStoredKeys", "List the key versions that a store's chains need")
+                .paged()
+                .lists(StoredKeyView.class, (admin, request) -> storedKeys(admin, request));
         routes.post(BackupPaths.KEYS, Permission.ADMINISTER)
                 .named("addBackupKey", "Name a wrapping key")
                 .body(AddKeyRequest.class)
@@ -347,12 +349,23 @@ final class BackupRoutes {
                 .does((admin, request, body) -> admin.backupDesk().report(body));
     }
 
+    private static Optional<UUID> chainAfter(Context request) {
+        return Query.of(request)
+                .text(Parameter.AFTER)
+                .filter(text -> !text.isEmpty())
+                .map(cursor -> chain(cursor.split(":", 2)[0]));
+    }
+
+    private static List<StoredKeyView> storedKeys(ClusterAdmin admin, Context request) {
+        return new Paging(request)
+                .of(
+                        admin.keyAdmin().storedKeys(request.pathParam("name"), chainAfter(request)),
+                        each -> new Paging.Cursor(each.chain().toString(), 0))
+                .toList();
+    }
+
     private static List<StoredChainView> storedChains(ClusterAdmin admin, Context request) {
-        Optional<UUID> after =
-                Query.of(request)
-                        .text(Parameter.AFTER)
-                        .filter(text -> !text.isEmpty())
-                        .map(cursor -> chain(cursor.split(":", 2)[0]));
+        Optional<UUID> after = chainAfter(request);
         return new Paging(request)
                 .of(
                         admin.chainAdmin().storedChains(request.pathParam("name"), after),

@@ -8,6 +8,7 @@ import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
 import io.mirach.model.backup.BackupRule;
 import io.mirach.model.backup.Problem;
+import io.mirach.model.backup.WrappedKey;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.server.metadata.RecoveryHold;
 import io.mirach.server.metadata.backup.Backups;
@@ -43,6 +44,7 @@ public record BackupPlan(
         STANDBY(4),
         READING(1),
         UPKEEP(2),
+        KEYS(1),
         QUESTION(4);
 
         final int width;
@@ -95,6 +97,9 @@ public record BackupPlan(
         }
         if (question instanceof BackupJob.TryStore store) {
             return store.name();
+        }
+        if (question instanceof BackupJob.ListKeys list) {
+            return list.store().name();
         }
         if (question instanceof BackupJob.ListChains list) {
             return list.store().name();
@@ -301,7 +306,13 @@ public record BackupPlan(
                 backups.key(chain.terms().key()).rotation(),
                 chain.base(),
                 upload.rewrite(),
-                upload.regions());
+                upload.regions(),
+                sampleFor(chain));
+    }
+
+    private Optional<WrappedKey> sampleFor(Chain chain) {
+        return Optional.ofNullable(backups.keys().get(chain.terms().key()))
+                .flatMap(key -> KeySurveys.sampleInUse(backups, key));
     }
 
     private Due due(Follower follower) {
@@ -380,6 +391,7 @@ public record BackupPlan(
                         ? chain.expired()
                         : chain.kept().stream().map(Chain.Kept::number).toList(),
                 chain.lastNumber() - (running ? 1 : 0),
-                chain.kept().stream().mapToLong(Chain.Kept::lockedUntilMs).max().orElse(0));
+                chain.kept().stream().mapToLong(Chain.Kept::lockedUntilMs).max().orElse(0),
+                sampleFor(chain));
     }
 }

@@ -21,6 +21,7 @@ import io.mirach.server.metadata.backup.BackupChange;
 import io.mirach.server.metadata.backup.Schedule;
 import io.mirach.server.time.AgreedTime;
 import io.mirach.server.time.ClusterClock;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -89,7 +90,7 @@ public final class Dispatch {
                 workers()
                         .pick(
                                 worker,
-                                plan.due(),
+                                due(plan),
                                 due -> due.schedule().map(plan::isSealed).orElse(true))
                         .stream()
                         .map(
@@ -115,6 +116,14 @@ public final class Dispatch {
                                 coming.stream()
                                         .flatMap(each -> Scheduler.join(each).stream())
                                         .toList());
+    }
+
+    private List<BackupPlan.Due> due(BackupPlan plan) {
+        List<BackupPlan.Due> due = new ArrayList<>(plan.due());
+        if (meta.state().level().inForce() >= ClusterLevel.KEY_VERSIONS) {
+            due.addAll(new KeySurveys(plan.backups(), workers()).due());
+        }
+        return due;
     }
 
     /** Takes the snapshots, or gives out the next attempt once they are taken. */

@@ -56,7 +56,11 @@ public final class Workers {
      * @param failed the workers that leave the next one to the others
      */
     private record Outcome(
-            long atMs, long retryMs, Optional<Problem> problem, Set<String> failed) {}
+            long atMs,
+            long retryMs,
+            Optional<Problem> problem,
+            Set<String> failed,
+            String answer) {}
 
     /**
      * Somebody waits for the end of the next job of a subject.
@@ -120,6 +124,14 @@ public final class Workers {
 
     public synchronized Optional<Problem> problem(String subject) {
         return Optional.ofNullable(outcomes.get(subject)).flatMap(Outcome::problem);
+    }
+
+    /** That of the subject's last job, if it succeeded within that time. */
+    synchronized Optional<String> answer(String subject, long maxAgeMs) {
+        return Optional.ofNullable(outcomes.get(subject))
+                .filter(last -> monotonicMs.getAsLong() - last.atMs() <= maxAgeMs)
+                .map(Outcome::answer)
+                .filter(answer -> !answer.isEmpty());
     }
 
     /** Completes with the answer, as JSON. Cancel it to withdraw the question. */
@@ -304,7 +316,15 @@ public final class Workers {
                 problem.isEmpty()
                         ? 0
                         : Math.min(LAST_RETRY_MS, Math.max(FIRST_RETRY_MS, 2 * lastRetryMs));
-        outcomes.put(job.subject(), new Outcome(monotonicMs.getAsLong(), retryMs, problem, failed));
+        String kept = job.subject().startsWith("question/") ? "" : answer;
+        if (!kept.isEmpty()) {
+            // Answers may be large, so only a turn's last one is kept.
+            String turn = BackupPlan.turnOf(job.subject());
+            outcomes.keySet().removeIf(subject -> BackupPlan.turnOf(subject).equals(turn));
+        }
+        outcomes.put(
+                job.subject(),
+                new Outcome(monotonicMs.getAsLong(), retryMs, problem, failed, kept));
         awaiting(job.subject())
                 .filter(each -> each.given().get() && failed.isEmpty())
                 .forEach(

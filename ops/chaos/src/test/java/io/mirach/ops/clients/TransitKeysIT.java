@@ -12,6 +12,7 @@ import io.mirach.tls.PrivateFiles;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterAll;
@@ -65,6 +66,18 @@ class TransitKeysIT {
                 ErrorCode.NO_SUCH_KEY,
                 "400",
                 () -> worker.unwrap(new WrappedKey(officer.create(), old.wrapped(), old.check())));
+    }
+
+    @Test
+    void theSamplesVersionWrapsUntilItIsRetired() throws Exception {
+        KeyHolder worker = holder(vault.token("mirach-worker"));
+        String key = officer.create();
+        WrappedKey sample = worker.wrap(key, PLAIN);
+        officer.rotate(key);
+        assertThat(officer.newestVersion(key).id()).isEqualTo("v2");
+        assertThat(worker.wrapLike(sample, PLAIN).wrapped()).startsWith("vault:v1:");
+        vault.post("transit/keys/" + key + "/config", Map.of("min_decryption_version", 2));
+        fails(ErrorCode.NO_SUCH_KEY, "too old", () -> worker.wrapLike(sample, PLAIN));
     }
 
     @Test

@@ -142,6 +142,10 @@ public final class BackupClient {
         return calls.all(BackupPaths.KEYS, KeyView.class);
     }
 
+    public List<StoredKeyView> storedKeys(String store) {
+        return calls.all(filled(BackupPaths.STORED_KEYS, store), StoredKeyView.class);
+    }
+
     public KeyView addKey(AddKeyRequest request) {
         return calls.one(BackupCalls.addKey(request), KeyView.class);
     }

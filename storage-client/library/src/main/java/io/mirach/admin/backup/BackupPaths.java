@@ -26,6 +26,7 @@ public final class BackupPaths {
     public static final String PROMOTE = STANDBY + "/promote";
     public static final String DEMOTION = "/v1/volumes/{name}/demotion";
     public static final String KEYS = "/v1/backup-keys";
+    public static final String STORED_KEYS = STORE + "/keys";
     public static final String KEY_CHECK = KEYS + "/{name}/check";
     public static final String KEY_ROTATE = KEYS + "/{name}/rotate";
     public static final String ERASURES = "/v1/erasures";

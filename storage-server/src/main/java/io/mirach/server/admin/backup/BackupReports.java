@@ -17,6 +17,8 @@ import io.mirach.model.backup.BackupStore;
 import io.mirach.model.backup.Problem;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.server.backup.BackupPlan;
+import io.mirach.server.backup.KeyReports;
+import io.mirach.server.backup.KeySurveys;
 import io.mirach.server.backup.Workers;
 import io.mirach.server.metadata.backup.Backups;
 import io.mirach.server.metadata.backup.Chain;
@@ -389,38 +391,10 @@ public final class BackupReports {
                                                 backup.last())));
     }
 
-    /** By name. */
-    public List<KeyView> keys() {
-        Map<String, List<Chain>> byKey =
-                backups.chains().values().stream()
-                        .filter(chain -> chain.phase() != Chain.Phase.REMOVING)
-                        .collect(Collectors.groupingBy(chain -> chain.terms().key()));
-        return backups.keys().values().stream()
-                .map(key -> view(key, byKey.getOrDefault(key.name(), List.of())))
-                .toList();
-    }
-
-    private KeyView view(WrappingKey key, List<Chain> chains) {
-        KeyView.State state =
-                key.erasure()
-                        .map(
-                                id ->
-                                        backups.erasure(id).confirmed().isPresent()
-                                                ? KeyView.State.SHREDDED
-                                                : KeyView.State.SHREDDING)
-                        .orElse(key.checked() ? KeyView.State.CHECKED : KeyView.State.UNCHECKED);
-        return new KeyView(
-                key.name(),
-                key.project(),
-                volumeOf(key),
-                state,
-                key.sample(),
-                chains.size(),
-                (int)
-                        chains.stream()
-                                .flatMap(chain -> chain.key().stream())
-                                .filter(own -> own.rotation() < key.rotation())
-                                .count());
+    /** By name, going by the surveys of at most that age. */
+    public List<KeyView> keys(boolean surveyed, long maxAgeMs) {
+        return new KeyReports(backups, new KeySurveys(backups, workers), surveyed, maxAgeMs)
+                .all(this::volumeOf);
     }
 
     /** The name that a key's volume has, or had last. */

@@ -7,12 +7,16 @@ import io.mirach.admin.backup.ErasureRequest;
 import io.mirach.admin.backup.ErasureView;
 import io.mirach.admin.backup.KeyCheckRequest;
 import io.mirach.admin.backup.KeyView;
+import io.mirach.admin.backup.StoredKeyView;
 import io.mirach.admin.backup.work.BackupJob;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Volume;
+import io.mirach.model.backup.BackupStore;
 import io.mirach.model.backup.WrappedKey;
 import io.mirach.model.trust.Grant;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.server.backup.KeySurveys;
 import io.mirach.server.metadata.backup.BackupChange;
 import io.mirach.server.metadata.backup.Backups;
 import io.mirach.server.metadata.backup.Erasure;
@@ -22,17 +26,63 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** Wrapping keys and erasures. */
 public final class KeyAdmin {
     private static final int KEYS_PER_ENTRY = 32;
+    private static final int CHAINS_PER_ANSWER = 32;
+    private static final int SURVEY_WAIT_SECONDS = 5;
+    // A large store takes longer than a request waits, so a repetition gets that survey's answer.
+    private static final long SURVEY_VALID_MS = 300_000;
 
     private final BackupDesk desk;
 
     public KeyAdmin(BackupDesk desk) {
         this.desk = desk;
+    }
+
+    private boolean hasVersions() {
+        return desk.leader().level().inForce() >= ClusterLevel.KEY_VERSIONS;
+    }
+
+    /** By name. Has the stores surveyed first. */
+    public List<KeyView> keys() {
+        Backups backups = desk.backups();
+        if (!hasVersions() || desk.workers().areMissing()) {
+            return desk.reports().keys(hasVersions(), 0);
+        }
+        List<CompletableFuture<String>> surveys = new KeySurveys(backups, desk.workers()).refresh();
+        try {
+            CompletableFuture<?> all =
+                    CompletableFuture.allOf(surveys.toArray(CompletableFuture[]::new));
+            for (int waited = 0; waited < SURVEY_WAIT_SECONDS && !all.isDone(); waited++) {
+                BackupDesk.awaits(all);
+            }
+        } finally {
+            surveys.forEach(each -> each.cancel(false));
+        }
+        return desk.reports().keys(true, SURVEY_VALID_MS);
+    }
+
+    /** A worker is asked for more as the stream goes on. */
+    public Stream<StoredKeyView> storedKeys(String name, Optional<UUID> after) {
+        desk.leader().requireLevel(ClusterLevel.KEY_VERSIONS, "listing a store's key versions");
+        BackupStore store = desk.backups().store(name);
+        Function<Optional<UUID>, StoredKeyView[]> page =
+                last ->
+                        desk.ask(
+                                new BackupJob.ListKeys(store, last, CHAINS_PER_ANSWER),
+                                StoredKeyView[].class);
+        return Stream.iterate(
+                        page.apply(after),
+                        some -> some.length > 0,
+                        some -> page.apply(Optional.of(some[some.length - 1].chain())))
+                .flatMap(Stream::of);
     }
 
     public KeyView add(AddKeyRequest request) {
@@ -50,7 +100,12 @@ public final class KeyAdmin {
     }
 
     public KeyView rotate(String key) {
-        return change(key, new BackupChange.RotateKey(sample(desk.backups().key(key).name())));
+        WrappedKey sample = sample(desk.backups().key(key).name());
+        return change(
+                key,
+                hasVersions()
+                        ? new BackupChange.AddKeyVersion(sample)
+                        : new BackupChange.RotateKey(sample));
     }
 
     private WrappedKey sample(String key) {
@@ -81,7 +136,7 @@ public final class KeyAdmin {
 
     private KeyView change(String key, BackupChange change) {
         desk.change(change);
-        return desk.reports().keys().stream()
+        return desk.reports().keys(hasVersions(), SURVEY_VALID_MS).stream()
                 .filter(view -> view.name().equals(key))
                 .findFirst()
                 .orElseThrow();

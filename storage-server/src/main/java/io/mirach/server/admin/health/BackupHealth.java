@@ -7,9 +7,11 @@ import io.mirach.admin.StatusView.Reason;
 import io.mirach.admin.backup.BackupSummaryView;
 import io.mirach.admin.backup.BackupView;
 import io.mirach.admin.backup.ChainView;
+import io.mirach.admin.backup.KeyView;
 import io.mirach.admin.backup.RestoreView;
 import io.mirach.admin.backup.StandbyView;
 import io.mirach.model.backup.Problem;
+import io.mirach.protocol.ErrorCode;
 import io.mirach.server.admin.backup.BackupReports;
 import io.mirach.server.telemetry.BackupAges;
 import java.time.Duration;
@@ -34,6 +36,7 @@ public record BackupHealth(
         Set<UUID> reverted,
         List<RestoreView> restores,
         List<StandbyView> standbys,
+        List<KeyView> keys,
         boolean lacksWorker,
         long nowMs) {
     private static final int MAX_ITEMS = 20;
@@ -64,6 +67,7 @@ public record BackupHealth(
                 reports.revertedSince(nowMs - REVERTED_WARNING_MS),
                 reports.restores(),
                 reports.standbys(),
+                reports.keys(true, Long.MAX_VALUE),
                 reports.lacksWorker(),
                 nowMs);
     }
@@ -106,7 +110,10 @@ public record BackupHealth(
                                 "STANDBY_LATE",
                                 standbysThatAre(StandbyView.State.FOLLOWING)
                                         .filter(StandbyView::late)
-                                        .map(this::lateStandby)))
+                                        .map(this::lateStandby)),
+                        reason(
+                                "KEY_ROTATION_PENDING",
+                                keys.stream().flatMap(BackupHealth::rotation)))
                 .flatMap(Function.identity())
                 .toList();
     }
@@ -299,6 +306,31 @@ public record BackupHealth(
                                 + chain.newest().orElseThrow().number()
                         : "check the store, and make a sound one: mirach backup now "
                                 + chain.volume());
+    }
+
+    private static Stream<Finding> rotation(KeyView key) {
+        if (key.chains() == 0) {
+            return Stream.empty();
+        }
+        String keep = "keep all versions of key " + key.name() + ": ";
+        Optional<Problem> lack =
+                key.problem()
+                        .filter(
+                                why ->
+                                        key.newestVersion().isPresent()
+                                                && why.code().equals(ErrorCode.NO_SUCH_KEY.name()));
+        if (lack.isPresent()) {
+            return Stream.of(
+                    new Finding(
+                            keep + lack.get().message(),
+                            "give every worker all versions; see docs/keys.md"));
+        }
+        return key.state() == KeyView.State.UNCHECKED
+                ? Stream.of(
+                        new Finding(
+                                keep + "the newest has no checked copy",
+                                "with the off-site copy: mirach key check " + key.name()))
+                : Stream.empty();
     }
 
     private Finding lateChain(ChainView chain) {

@@ -43,6 +43,7 @@ import java.util.UUID;
     @JsonSubTypes.Type(value = BackupChange.AddKey.class, name = "add-key"),
     @JsonSubTypes.Type(value = BackupChange.CheckKey.class, name = "check-key"),
     @JsonSubTypes.Type(value = BackupChange.RotateKey.class, name = "rotate-key"),
+    @JsonSubTypes.Type(value = BackupChange.AddKeyVersion.class, name = "add-key-version"),
     @JsonSubTypes.Type(value = BackupChange.OrderErasure.class, name = "order-erasure"),
     @JsonSubTypes.Type(value = BackupChange.ConfirmErasure.class, name = "confirm-erasure"),
     @JsonSubTypes.Type(value = BackupChange.Reported.class, name = "reported")
@@ -254,6 +255,20 @@ public sealed interface BackupChange {
         @Override
         public long applyTo(Edit edit) {
             KeyChanges.check(edit, name, check);
+            return 0;
+        }
+    }
+
+    /** Unlike {@link RotateKey}, it leaves the checked version in use. */
+    record AddKeyVersion(WrappedKey sample) implements BackupChange {
+        @Override
+        public int level() {
+            return ClusterLevel.KEY_VERSIONS;
+        }
+
+        @Override
+        public long applyTo(Edit edit) {
+            edit.set(edit.backups().with(edit.backups().key(sample.key()).withCandidate(sample)));
             return 0;
         }
     }

@@ -53,6 +53,7 @@ final class KeyChanges {
                                         Optional.of(order.sample()),
                                         0,
                                         -1,
+                                        Optional.empty(),
                                         Optional.empty())));
     }
 
@@ -80,13 +81,14 @@ final class KeyChanges {
                                             Optional.empty(),
                                             0,
                                             0,
+                                            Optional.empty(),
                                             Optional.empty())));
         }
     }
 
     static void check(Edit edit, String name, String check) {
         WrappingKey key = edit.backups().key(name);
-        if (key.sample().filter(sample -> sample.check().equals(check)).isEmpty()) {
+        if (key.latestSample().filter(sample -> sample.check().equals(check)).isEmpty()) {
             throw new MirachException(
                             ErrorCode.NO_SUCH_KEY, "that is not the sample of key " + name)
                     .withRemedy("check with a copy of the key's newest version");

@@ -1,5 +1,6 @@
 package io.mirach.server.metadata.backup;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.model.backup.WrappedKey;
@@ -13,6 +14,7 @@ import java.util.Optional;
  * @param rotation how often it was rotated
  * @param checkedRotation the last one of which a copy was shown to work; -1 for none
  * @param erasure that destroys it
+ * @param candidate the sample of a new version, which replaces {@code sample} once it is checked
  */
 public record WrappingKey(
         String name,
@@ -22,7 +24,8 @@ public record WrappingKey(
         Optional<WrappedKey> sample,
         int rotation,
         int checkedRotation,
-        Optional<Long> erasure) {
+        Optional<Long> erasure,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<WrappedKey> candidate) {
     public boolean checked() {
         return checkedRotation == rotation;
     }
@@ -35,7 +38,39 @@ public record WrappingKey(
     }
 
     WrappingKey asChecked() {
-        return new WrappingKey(name, order, project, volume, sample, rotation, rotation, erasure);
+        int next = rotation + (candidate.isPresent() ? 1 : 0);
+        return new WrappingKey(
+                name,
+                order,
+                project,
+                volume,
+                latestSample(),
+                next,
+                next,
+                erasure,
+                Optional.empty());
+    }
+
+    /** The one that a check must unwrap. */
+    public Optional<WrappedKey> latestSample() {
+        return candidate.or(() -> sample);
+    }
+
+    public boolean awaitsCheck() {
+        return !checked() || candidate.isPresent();
+    }
+
+    WrappingKey withCandidate(WrappedKey next) {
+        return new WrappingKey(
+                name,
+                order,
+                project,
+                volume,
+                sample,
+                rotation,
+                checkedRotation,
+                erasure,
+                Optional.of(next));
     }
 
     WrappingKey rotated(WrappedKey next) {
@@ -47,11 +82,20 @@ public record WrappingKey(
                 Optional.of(next),
                 rotation + 1,
                 checkedRotation,
-                erasure);
+                erasure,
+                Optional.empty());
     }
 
     WrappingKey erasedBy(long id) {
         return new WrappingKey(
-                name, order, project, volume, sample, rotation, checkedRotation, Optional.of(id));
+                name,
+                order,
+                project,
+                volume,
+                sample,
+                rotation,
+                checkedRotation,
+                Optional.of(id),
+                candidate);
     }
 }

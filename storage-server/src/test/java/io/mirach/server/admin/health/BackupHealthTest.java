@@ -8,6 +8,7 @@ import io.mirach.admin.backup.BackupSummaryView;
 import io.mirach.admin.backup.BackupView;
 import io.mirach.admin.backup.ChainView;
 import io.mirach.admin.backup.ChainView.State;
+import io.mirach.admin.backup.KeyView;
 import io.mirach.admin.backup.RestoreView;
 import io.mirach.admin.backup.StandbyView;
 import io.mirach.model.backup.BackupId;
@@ -41,6 +42,7 @@ class BackupHealthTest {
     private final List<RestoreView> restores = new ArrayList<>();
     private final List<StandbyView> standbys = new ArrayList<>();
 
+    private final List<KeyView> keys = new ArrayList<>();
     private Set<UUID> paused = Set.of();
     private Set<UUID> reverted = Set.of();
 
@@ -52,6 +54,7 @@ class BackupHealthTest {
                 reverted,
                 restores,
                 standbys,
+                keys,
                 workers.isEmpty(),
                 NOW_MS);
     }
@@ -114,6 +117,30 @@ class BackupHealthTest {
                         state,
                         Optional.empty(),
                         Optional.of(FULL)));
+    }
+
+    @Test
+    void anUncheckedVersionIsReportedIfChainsUseItsKey() {
+        keys.add(
+                new KeyView(
+                        "new",
+                        "default",
+                        Optional.empty(),
+                        KeyView.State.UNCHECKED,
+                        Optional.empty(),
+                        0,
+                        0));
+        assertThat(codes()).isEmpty();
+        keys.add(
+                new KeyView(
+                        "rotated",
+                        "default",
+                        Optional.empty(),
+                        KeyView.State.UNCHECKED,
+                        Optional.empty(),
+                        1,
+                        1));
+        assertThat(codes()).containsExactly("KEY_ROTATION_PENDING");
     }
 
     @Test

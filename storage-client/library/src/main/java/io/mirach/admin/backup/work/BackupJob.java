@@ -28,6 +28,8 @@ import java.util.UUID;
     @JsonSubTypes.Type(BackupJob.ListChains.class),
     @JsonSubTypes.Type(BackupJob.ListBackups.class),
     @JsonSubTypes.Type(BackupJob.Find.class),
+    @JsonSubTypes.Type(BackupJob.SurveyKeys.class),
+    @JsonSubTypes.Type(BackupJob.ListKeys.class),
     @JsonSubTypes.Type(BackupJob.WrapSample.class),
     @JsonSubTypes.Type(BackupJob.MissKey.class)
 })
@@ -70,6 +72,7 @@ public sealed interface BackupJob {
      * @param base the previous backup; empty: all is written whole
      * @param rewrite regions to write whole
      * @param uploaded by earlier attempts
+     * @param sample of the key version to wrap with
      */
     record Source(
             Backup backup,
@@ -79,7 +82,29 @@ public sealed interface BackupJob {
             int rotation,
             Optional<HeldBackup> base,
             List<Integer> rewrite,
-            List<Region> uploaded) {}
+            List<Region> uploaded,
+            Optional<WrappedKey> sample) {
+        public Source(
+                Backup backup,
+                VolumeId volume,
+                long snapshot,
+                Optional<WrappedChainKey> key,
+                int rotation,
+                Optional<HeldBackup> base,
+                List<Integer> rewrite,
+                List<Region> uploaded) {
+            this(
+                    backup,
+                    volume,
+                    snapshot,
+                    key,
+                    rotation,
+                    base,
+                    rewrite,
+                    uploaded,
+                    Optional.empty());
+        }
+    }
 
     /**
      * Restores volumes, or has a standby catch up. Answered with a {@link SourceState}.
@@ -115,6 +140,7 @@ public sealed interface BackupJob {
      * @param backups those that are kept
      * @param settled up to this number, no backup is under way
      * @param lockedUntilMs the latest lock of the kept backups
+     * @param sample of the key version to wrap with
      */
     record Upkeep(
             BackupStore store,
@@ -124,8 +150,30 @@ public sealed interface BackupJob {
             long number,
             List<Long> backups,
             long settled,
-            long lockedUntilMs)
-            implements BackupJob {}
+            long lockedUntilMs,
+            Optional<WrappedKey> sample)
+            implements BackupJob {
+        public Upkeep(
+                BackupStore store,
+                UUID chain,
+                Optional<WrappedChainKey> key,
+                Chore chore,
+                long number,
+                List<Long> backups,
+                long settled,
+                long lockedUntilMs) {
+            this(
+                    store,
+                    chain,
+                    key,
+                    chore,
+                    number,
+                    backups,
+                    settled,
+                    lockedUntilMs,
+                    Optional.empty());
+        }
+    }
 
     /**
      * Answered with a {@link BackupStore}.
@@ -155,6 +203,18 @@ public sealed interface BackupJob {
      * @param other another worker's answer, which this one must be able to unwrap
      */
     record WrapSample(String key, Optional<WrappedKey> other) implements BackupJob {}
+
+    /**
+     * Answered with a {@link KeySurvey}.
+     *
+     * @param samples the latest of each key
+     * @param checked the keys whose samples are checked
+     */
+    record SurveyKeys(BackupStore store, List<WrappedKey> samples, Set<String> checked)
+            implements BackupJob {}
+
+    /** Answered with {@link io.mirach.admin.backup.StoredKeyView}s. */
+    record ListKeys(BackupStore store, Optional<UUID> after, int limit) implements BackupJob {}
 
     /** Answered with what the key's holder says. Fails if that still has the key. */
     record MissKey(String key) implements BackupJob {}

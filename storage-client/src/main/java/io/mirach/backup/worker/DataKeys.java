@@ -1,0 +1,91 @@
+package io.mirach.backup.worker;
+
+import io.mirach.backup.chain.ChainKeys;
+import io.mirach.backup.key.KeyWrapper;
+import io.mirach.backup.store.ObjectStore;
+import io.mirach.model.backup.ChainTerms;
+import io.mirach.model.backup.WrappedChainKey;
+import io.mirach.model.backup.WrappedKey;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import java.security.SecureRandom;
+import java.util.Optional;
+import java.util.UUID;
+
+/** How a worker creates, opens and rewraps the keys of its cluster's chains. */
+record DataKeys(ObjectStore store, KeyWrapper wrapper) {
+    private static final int KEY_BYTES = 32;
+    private static final SecureRandom RANDOM = new SecureRandom();
+
+    static byte[] random() {
+        byte[] plain = new byte[KEY_BYTES];
+        RANDOM.nextBytes(plain);
+        return plain;
+    }
+
+    /** For a chain that has none in the log. */
+    WrappedKey first(UUID chain, ChainTerms terms, Optional<WrappedKey> sample) {
+        ChainKeys stored = new ChainKeys(store, chain, wrapper);
+        // A reverted cluster may have forgotten the key that it stored.
+        byte[] plain =
+                stored.isEmpty()
+                        ? random()
+                        : wrapper.unwrap(stored.newest().orElseThrow(stored::failure).wrapped());
+        // A key that came with a promotion has no sample, but the standby has shown a version to
+        // work.
+        return wrap(terms.key(), sample.or(() -> ofOrigin(terms)), plain);
+    }
+
+    private Optional<WrappedKey> ofOrigin(ChainTerms terms) {
+        return terms.origin()
+                .flatMap(origin -> new ChainKeys(store, origin.chain(), wrapper).newest())
+                .map(ChainKeys.Copy::wrapped)
+                .filter(copy -> copy.key().equals(terms.key()));
+    }
+
+    /** By the version of the checked sample. */
+    WrappedKey wrap(String key, Optional<WrappedKey> sample, byte[] plain) {
+        try {
+            return sample.isPresent()
+                    ? wrapper.wrapLike(sample.get(), plain)
+                    : wrapper.wrap(key, plain);
+        } catch (MirachException e) {
+            throw e.code() == ErrorCode.NO_SUCH_KEY
+                    ? e.withRemedy(
+                            "give every worker the checked version of the key; if that was retired: mirach key check "
+                                    + key)
+                    : e;
+        }
+    }
+
+    /** The logged copy; if its version was retired, one that has been added to the store since. */
+    WrappedKey usable(UUID chain, WrappedKey logged) {
+        try {
+            wrapper.unwrap(logged);
+            return logged;
+        } catch (MirachException e) {
+            if (e.code() != ErrorCode.NO_SUCH_KEY) {
+                throw e;
+            }
+            return new ChainKeys(store, chain, wrapper)
+                    .newest()
+                    .map(ChainKeys.Copy::wrapped)
+                    .filter(
+                            copy ->
+                                    copy.key().equals(logged.key())
+                                            && copy.check().equals(logged.check()))
+                    .orElseThrow(() -> e);
+        }
+    }
+
+    byte[] unwrap(UUID chain, WrappedChainKey key) {
+        return wrapper.unwrap(usable(chain, key.wrapped()));
+    }
+
+    /** Unless the store has a sound copy of its version. */
+    void put(UUID chain, WrappedChainKey key) {
+        if (usable(chain, key.wrapped()).equals(key.wrapped())) {
+            new ChainKeys(store, chain, wrapper).add(key.wrapped(), key.number() == 1, 0);
+        }
+    }
+}

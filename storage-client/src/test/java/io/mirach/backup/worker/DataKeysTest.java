@@ -1,0 +1,93 @@
+package io.mirach.backup.worker;
+
+import static io.mirach.backup.Failures.fails;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mirach.backup.key.KeyFiles;
+import io.mirach.backup.store.DirectoryStore;
+import io.mirach.backup.store.StoreIdentity;
+import io.mirach.model.backup.BackupId;
+import io.mirach.model.backup.ChainTerms;
+import io.mirach.model.backup.WrappedChainKey;
+import io.mirach.model.backup.WrappedKey;
+import io.mirach.protocol.ErrorCode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class DataKeysTest {
+    private static final UUID CHAIN = new UUID(1, 1);
+    private static final UUID NEXT = new UUID(2, 2);
+    private KeyFiles files;
+    private DataKeys keys;
+    private String key;
+    private WrappedChainKey first;
+
+    @BeforeEach
+    void rotateAfterTheFirstKey(@TempDir Path keyFolder, @TempDir Path storeFolder) {
+        files = new KeyFiles(keyFolder);
+        key = files.create();
+        keys = new DataKeys(new DirectoryStore(storeFolder), files);
+        StoreIdentity.probe(keys.store(), "paris", storeFolder.toString());
+        first =
+                new WrappedChainKey(
+                        1, 0, keys.first(CHAIN, terms(Optional.empty()), Optional.empty()));
+        keys.put(CHAIN, first);
+        files.rotate(key);
+    }
+
+    private ChainTerms terms(Optional<BackupId> origin) {
+        return new ChainTerms(0, 1 << 30, key, false, origin);
+    }
+
+    private void keepLine(int index) throws IOException {
+        Files.writeString(files.fileOf(key), Files.readAllLines(files.fileOf(key)).get(index));
+    }
+
+    @Test
+    void newAndPromotedChainsUseNoUncheckedVersion() {
+        assertThat(
+                        List.of(
+                                keys.first(
+                                        NEXT,
+                                        terms(Optional.empty()),
+                                        Optional.of(first.wrapped())),
+                                keys.first(
+                                        NEXT,
+                                        terms(Optional.of(new BackupId(CHAIN, 1))),
+                                        Optional.empty())))
+                .extracting(files::versionOf)
+                .containsOnly(files.versionOf(first.wrapped()));
+    }
+
+    @Test
+    void aWorkerWithAnOutdatedFileWrapsNothing() throws IOException {
+        Optional<WrappedKey> sample = Optional.of(files.wrap(key, DataKeys.random()));
+        keepLine(0);
+        fails(
+                ErrorCode.NO_SUCH_KEY,
+                "lacks a version",
+                () -> keys.wrap(key, sample, DataKeys.random()));
+    }
+
+    @Test
+    void aRevertedClusterKeepsTheStoredDataKey() {
+        assertThat(keys.first(CHAIN, terms(Optional.empty()), Optional.empty()).check())
+                .isEqualTo(first.wrapped().check());
+    }
+
+    @Test
+    void aChainContinuesWhenAnotherSiteHasRetiredItsLoggedVersion() throws IOException {
+        byte[] plain = keys.unwrap(CHAIN, first);
+        keys.put(CHAIN, new WrappedChainKey(2, 1, files.wrap(key, plain)));
+        keepLine(1);
+        keys.put(CHAIN, first);
+        assertThat(keys.unwrap(CHAIN, first)).isEqualTo(plain);
+    }
+}
