@@ -79,6 +79,19 @@ export type BackupId = {
   chain: string;
   number: number;
 };
+export type BackupPolicy = {
+  name: string;
+  project?: string | null;
+  tag?: string | null;
+  exceptTag?: string | null;
+  store: string;
+  rules: BackupRule[];
+};
+export type BackupPolicyBlocked = {
+  volume: string;
+  problem: BackupProblem;
+  unscheduled: boolean;
+};
 export type BackupProblem = {
   code: string;
   message: string;
@@ -95,6 +108,7 @@ export type BackupStore = {
   id: string;
   writable: boolean;
   locks: boolean;
+  writeProblem?: BackupProblem | null;
 };
 export type BackupSummary = {
   workers: string[];
@@ -125,6 +139,9 @@ export type Chain = {
   upkeepProgress?: JobProgress | null;
   problem?: BackupProblem | null;
   upkeepProblem?: BackupProblem | null;
+  policies: string[];
+  grace?: RetentionGrace | null;
+  expiring?: Expiring | null;
 };
 export type ChainState = "SCHEDULED" | "DEMOTED" | "ENDED" | "REMOVING";
 export type Cluster = {
@@ -176,6 +193,13 @@ export type DiskState = "SERVING" | "OPENING" | "FAILED" | "MISSING" | "STOPPED"
 export type EndedExport = {
   volume: string;
   reason: string;
+};
+export type Expiring = {
+  volume: string;
+  count: number;
+  total: number;
+  oldestMs: number;
+  newestMs: number;
 };
 export type Explanation = {
   volume: string;
@@ -461,6 +485,14 @@ export type PlacedNode = {
   remedy: string;
   disks: PlacedDisk[];
 };
+export type PolicyState = {
+  policy: BackupPolicy;
+  volumes: number;
+  backedUp: number;
+  ownSchedule: number;
+  blocked: number;
+  problems: BackupPolicyBlocked[];
+};
 export type Pool = {
   name: string;
   deviceClass: string;
@@ -526,6 +558,14 @@ export type Restore = {
   problem?: BackupProblem | null;
 };
 export type RestoreState = "RUNNING" | "DONE" | "FAILED";
+export type RetentionGrace = {
+  previous: RetentionGracePrevious[];
+};
+export type RetentionGracePrevious = {
+  rules: SnapshotScheduleRule[];
+  changedAtMs: number;
+  untilMs: number;
+};
 export type Role =
   | "viewer"
   | "operator"
@@ -542,6 +582,14 @@ export type Role =
   | "stranger";
 export type Schedule = {
   rules: SnapshotScheduleRule[];
+  grace?: RetentionGrace | null;
+};
+export type SchedulePreview = {
+  expiring: Expiring[];
+  graceUntilMs?: number | null;
+  separated: string[];
+  unscheduled: string[];
+  undo: string[];
 };
 export type Session = {
   role: Role;
@@ -658,6 +706,7 @@ export type Unprotected = {
   project: string;
   sizeBytes: number;
   scheduled: boolean;
+  problem?: BackupProblem | null;
 };
 export type UsableSpace = {
   totalBytes: number;

@@ -10,6 +10,7 @@ import { NAME_FIELD } from "../volumes/actions/targets.js";
 import { writeRule } from "./cells.js";
 
 /** @import { Backup, BackupRule, BackupStore, Chain } from "../api/views.js" */
+/** @import { Field, Plan } from "../forms/form.js" */
 
 /** @param {Chain} chain */
 export const chainActions = (chain) => [
@@ -28,25 +29,15 @@ export const scheduleBackups = (volumes, current) =>
     return {
       title: `Backups of ${someOf(volumes, 3)}`,
       verb: "Save",
-      about: "The first backup is full, and later ones are incremental. All are encrypted.",
+      about: current?.policies?.length
+        ? "This gives the volume its own schedule, which takes precedence over its policies."
+        : "The first backup is full, and later ones are incremental. All are encrypted.",
       fields: [
         { name: "store", title: "Store", choices: stores.map((name) => [name, name]), initial: stores[0] },
-        {
-          name: "rules",
-          title: "Retention policy",
-          kind: "lines",
-          hint: "Write one rule per line. End it with “lock” to keep anybody from deleting its backups early.",
-          initial: current?.rules.map(writeRule).join("\n") ?? "every 1h keep 1d\nevery 1d keep 30d",
-        },
+        rulesField(current),
       ],
       plan({ store, ...values }) {
         const rules = linesOf(values.rules).map(readBackupRule);
-        const text = [
-          !!current?.backups && "Backups that these rules do not keep will be lost.",
-          rules.some(({ lock }) => lock) && "Nobody can remove a lock early, administrators included.",
-        ]
-          .filter(Boolean)
-          .join(" ");
         return {
           orders: [
             order(
@@ -54,14 +45,24 @@ export const scheduleBackups = (volumes, current) =>
               post(v1`/backup-schedules`, { volumes, store, rules }),
             ),
           ],
-          loss: !!text && { name: volumes[0], text },
+          previews: !!current && [post(v1`/backup-schedules/preview`, { volumes, store, rules })],
+          loss: lossOf(volumes[0], !!current?.backups, rules),
           done: `Scheduled backups of ${someOf(volumes, 3)}`,
         };
       },
     };
   });
 
-async function writableStores() {
+/** @type {(current?: {rules: BackupRule[]}) => Field} */
+export const rulesField = (current) => ({
+  name: "rules",
+  title: "Retention policy",
+  kind: "lines",
+  hint: "Write one rule per line. End it with “lock” to keep anybody from deleting its backups early.",
+  initial: current?.rules.map(writeRule).join("\n") ?? "every 1h keep 1d\nevery 1d keep 30d",
+});
+
+export async function writableStores() {
   /** @type {BackupStore[]} */
   const stores = await get(v1`/backup-stores`);
   const names = stores.filter(({ writable }) => writable).map(({ name }) => name);
@@ -71,13 +72,24 @@ async function writableStores() {
   return names;
 }
 
+/** @type {(name: string, hasBackups: boolean, rules: BackupRule[]) => Plan["loss"]} */
+export function lossOf(name, hasBackups, rules) {
+  const text = [
+    hasBackups && "Backups that these rules do not keep will be lost.",
+    rules.some(({ lock }) => lock) && "Nobody can remove a lock early, administrators included.",
+  ]
+    .filter(Boolean)
+    .join(" ");
+  return !!text && { name, text };
+}
+
 const LOCK = / +lock\s*$/i;
 
 /** @param {string} line */
-const readBackupRule = (line) => ({ ...readRule(line.replace(LOCK, "")), lock: LOCK.test(line) });
+export const readBackupRule = (line) => ({ ...readRule(line.replace(LOCK, "")), lock: LOCK.test(line) });
 
 /** @param {BackupRule} rule */
-const optionsOf = ({ everyMs, keepMs, lock }) =>
+export const optionsOf = ({ everyMs, keepMs, lock }) =>
   `--every ${writeTime(everyMs)} --keep ${writeTime(keepMs)}${lock ? " --lock" : ""}`;
 
 /** @param {Chain} chain */

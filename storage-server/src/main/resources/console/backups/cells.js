@@ -1,3 +1,4 @@
+import { expiringText, graceNotes } from "../forms/preview.js";
 import { volumeHref } from "../state/place.js";
 import { age, size } from "../text/units.js";
 import { dotted, sentence, worded } from "../text/words.js";
@@ -21,7 +22,13 @@ export const writeRule = ({ everyMs, keepMs, lock }) =>
   `every ${writeTime(everyMs)} keep ${writeTime(keepMs)}${lock ? " lock" : ""}`;
 
 /** @param {Chain} chain */
-export const rulesOf = ({ rules }) => rules.map((rule) => p(writeRule(rule)));
+export const rulesOf = ({ rules, policies, grace, expiring }) =>
+  div(
+    rules.map((rule) => p(writeRule(rule))),
+    !!policies?.length && note(`Policy ${policies.join(", ")}`),
+    graceNotes(grace),
+    expiring && note(expiringText(expiring)),
+  );
 
 /** @type {(state: Leaf, job: Job) => Leaf} */
 const withJob = (state, { progress, problem }) =>

@@ -4,7 +4,7 @@ import { ownProject } from "../api/session.js";
 import { actionButton, actionColumn, actionMenu } from "../forms/actions.js";
 import { count, size } from "../text/units.js";
 import { a, section } from "../ui/elements.js";
-import { empty, facts } from "../ui/layout.js";
+import { empty, facts, note } from "../ui/layout.js";
 import { badge } from "../ui/marks.js";
 import { chainActions, scheduleBackups } from "./actions.js";
 import { chainState, rulesOf, taken, volumeLink } from "./cells.js";
@@ -65,7 +65,13 @@ export function UnprotectedPage({ top }) {
 /** @type {Column<Unprotected>[]} */
 const UNPROTECTED_COLUMNS = [
   { title: "Volume", cell: volumeLink },
-  { title: "State", cell: ({ scheduled }) => badge("IDLE", scheduled ? "First backup pending" : "No schedule") },
+  {
+    title: "State",
+    cell: ({ scheduled, problem }) =>
+      problem
+        ? [badge("WARN", "Blocked"), note(problem.message)]
+        : badge("IDLE", scheduled ? "First backup pending" : "No schedule"),
+  },
   { title: "Project", look: "medium", cell: ({ project }) => project },
   { title: "Size", look: "figure medium", cell: ({ sizeBytes }) => size(sizeBytes) },
   actionColumn(({ volume, scheduled }) => !scheduled && actionButton(scheduleBackups([volume]), "small")),

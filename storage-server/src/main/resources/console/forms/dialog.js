@@ -11,6 +11,7 @@ import { refusal } from "../ui/problems.js";
 import { snippet } from "../ui/snippet.js";
 import { openForm } from "./actions.js";
 import { fieldOf } from "./field.js";
+import { Preview } from "./preview.js";
 import { useSending } from "./sending.js";
 
 /** @import { Content, Leaf } from "../ui/elements.js" */
@@ -107,6 +108,7 @@ function Dialog({ shown }) {
           p(loss.text),
           fieldOf({ name: "confirm", title: `Type “${loss.name}” to confirm` }, typedName, setTypedName),
         ),
+      !(plan instanceof Failure) && plan.previews && h(Preview, { calls: plan.previews }),
       failures(sending.failed, sending.succeeded),
       plan instanceof Failure && refusedValues === values && refusal(plan),
       commands(plan instanceof Failure ? plan : sending.leftOf(plan)),

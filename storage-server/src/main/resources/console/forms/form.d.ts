@@ -40,6 +40,8 @@ export type Plan = {
   orders: Order[];
   /** What will be lost, and the name that must be typed for it. */
   loss?: { text: string; name: string } | false;
+  /** The calls that say what a change of retention would expire. */
+  previews?: Call[] | false;
   /** The notice of success. */
   done: string;
   /** Where to go then. */

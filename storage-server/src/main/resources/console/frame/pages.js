@@ -4,6 +4,7 @@ import { ProjectsPage } from "../access/projects.js";
 import { UsersPage } from "../access/users.js";
 import { may } from "../api/session.js";
 import { BackupsPage, UnprotectedPage } from "../backups/page.js";
+import { PoliciesPage } from "../backups/policies.js";
 import { RestoresPage } from "../backups/restores.js";
 import { StandbysPage } from "../backups/standbys.js";
 import { EventsPage } from "../events/page.js";
@@ -62,6 +63,7 @@ export const SECTIONS = [
     pages: [
       { path: "/backups", title: "With backups", needs: "SEE_VOLUMES", show: BackupsPage },
       { path: "/unprotected", title: "Without backups", needs: "SEE_VOLUMES", show: UnprotectedPage },
+      { path: "/backup-policies", title: "Policies", needs: "OBSERVE", show: PoliciesPage },
       { path: "/restores", title: "Restores", needs: "SEE_VOLUMES", show: RestoresPage },
       { path: "/standbys", title: "Standbys", needs: "SEE_VOLUMES", show: StandbysPage },
     ],

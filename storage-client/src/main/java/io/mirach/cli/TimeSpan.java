@@ -12,14 +12,7 @@ public final class TimeSpan {
 
     /** In the largest unit that fits: {@code 90s}, {@code 1h}. */
     public static String format(long ms) {
-        long seconds = ms / 1000;
-        if (seconds % 86_400 == 0) {
-            return seconds / 86_400 + "d";
-        }
-        if (seconds % 3600 == 0) {
-            return seconds / 3600 + "h";
-        }
-        return seconds % 60 == 0 ? seconds / 60 + "m" : seconds + "s";
+        return WrittenTime.format(ms);
     }
 
     /** As {@link WrittenTime} reads it; INVALID_ARGUMENT, also for nothing at all. */

@@ -1,5 +1,6 @@
 package io.mirach.config;
 
+import io.mirach.model.SnapshotSchedule;
 import java.time.Duration;
 import java.time.format.DateTimeParseException;
 import java.util.Locale;
@@ -117,5 +118,22 @@ public final class WrittenTime {
             singular = singular.substring(0, singular.length() - 1);
         }
         return UNITS.get(singular);
+    }
+
+    /** In the largest unit that divides it; fractions of a second are dropped. */
+    public static String format(long ms) {
+        long seconds = ms / 1000;
+        if (seconds % 86_400 == 0) {
+            return seconds / 86_400 + "d";
+        }
+        if (seconds % 3600 == 0) {
+            return seconds / 3600 + "h";
+        }
+        return seconds % 60 == 0 ? seconds / 60 + "m" : seconds + "s";
+    }
+
+    /** A retention rule as the command line takes it. */
+    public static String asOptions(SnapshotSchedule.Rule rule) {
+        return "--every " + format(rule.everyMs()) + " --keep " + format(rule.keepMs());
     }
 }

@@ -23,7 +23,7 @@ import java.util.UUID;
  */
 final class NewVolume {
     /** The tag of a volume that is being filled. */
-    static final String TAG = "unfinished-import";
+    static final String TAG = VolumeLabels.UNFINISHED_IMPORT;
 
     private static final Duration CREATE_LIMIT = Duration.ofSeconds(60);
     private static final Duration KEEP_LIMIT = Duration.ofSeconds(30);

@@ -1,9 +1,10 @@
 // Each of these changes one volume, whose present settings are then given, or many.
 
+import { v1 } from "../../api/http.js";
 import { ownProject } from "../../api/session.js";
 import { action } from "../../forms/actions.js";
 import { limitFields } from "../../forms/limits.js";
-import { order } from "../../forms/orders.js";
+import { order, post } from "../../forms/orders.js";
 import { mirach } from "../../text/shell.js";
 import { wordsOf } from "../../text/words.js";
 import {
@@ -159,6 +160,9 @@ export const editSchedule = (volumes, current) =>
             change(volume, "schedule", rules.length ? { schedule: { rules } } : {}),
           ),
         ),
+        previews:
+          rules.length > 0 &&
+          volumes.map(({ name }) => post(v1`/volumes/${name}/schedule/preview`, { schedule: { rules } })),
         loss: rules.length > 0 &&
           volumes.some(({ snapshots }) => snapshots) && {
             name: called(volumes),

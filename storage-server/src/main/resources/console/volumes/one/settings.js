@@ -1,4 +1,5 @@
 import { actionButton } from "../../forms/actions.js";
+import { graceNotes } from "../../forms/preview.js";
 import { volumeHref } from "../../state/place.js";
 import { count, rate, size } from "../../text/units.js";
 import { dotted } from "../../text/words.js";
@@ -56,6 +57,7 @@ export function settingsCards(volume) {
             ),
           )
         : note("None. Snapshots are taken only on request."),
+      graceNotes(schedule?.grace),
     ),
   ];
 }

@@ -170,6 +170,20 @@ public final class AdminCalls {
         return true;
     }
 
+    /** Asks one of the preview routes. Empty if the cluster's release lacks it. */
+    public Optional<SchedulePreview> preview(String path, Object request) {
+        AdminCall call = AdminCall.repeatablePost(path, request);
+        Answer answer = answer(call, Optional.empty(), Answer::lacksDryRuns);
+        return answer.lacksDryRuns()
+                ? Optional.empty()
+                : Optional.of(
+                        parse(
+                                call,
+                                answer.body(),
+                                "SchedulePreview",
+                                Json.mapper().constructType(SchedulePreview.class)));
+    }
+
     private Answer answer(AdminCall call) {
         return task.isEmpty()
                 ? answer(call, Optional.empty())

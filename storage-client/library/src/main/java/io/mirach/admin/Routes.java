@@ -213,6 +213,8 @@ public final class Routes {
     /** POST {@link ScheduleRequest} -> {@link VolumeView}. */
     public static final String VOLUME_SCHEDULE = "/v1/volumes/{name}/schedule";
 
+    public static final String VOLUME_SCHEDULE_PREVIEW = VOLUME_SCHEDULE + "/preview";
+
     /** POST {@link VolumeSettings} -> {@link VolumeView}. */
     public static final String VOLUME_SETTINGS = "/v1/volumes/{name}/settings";
 

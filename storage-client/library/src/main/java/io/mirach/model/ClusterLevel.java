@@ -47,6 +47,9 @@ public record ClusterLevel(int inForce, int required) {
     /** From this level on the meta leader answers dry runs. */
     public static final int DRY_RUNS = 5;
 
+    /** From this level on there are backup policies, and grace periods for changes of retention. */
+    public static final int POLICIES = 5;
+
     /** From this level on a cluster can have pools, and gain placement groups. */
     public static final int POOLS = 4;
 

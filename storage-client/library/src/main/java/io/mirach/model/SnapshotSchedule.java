@@ -1,17 +1,22 @@
 package io.mirach.model;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * When snapshots of a volume are taken, and how long each is kept. Days, hours and so on are those
  * of the wall clock in UTC: with one per day, a day's first snapshot is the one that is kept.
  *
  * @param rules at least one; a snapshot is there for every rule that it serves
+ * @param grace set by the cluster, and ignored in requests
  */
-public record SnapshotSchedule(List<Rule> rules) {
+public record SnapshotSchedule(
+        List<Rule> rules,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<RetentionGrace> grace) {
     /** So that a volume has room for others beside those of its schedule. */
     public static final int MAX_SNAPSHOTS = 480;
 
@@ -70,8 +75,22 @@ public record SnapshotSchedule(List<Rule> rules) {
         }
     }
 
+    public SnapshotSchedule with(Optional<RetentionGrace> next) {
+        return new SnapshotSchedule(rules, next);
+    }
+
+    /** Without the grace periods that are over. */
+    public SnapshotSchedule at(long nowMs) {
+        return with(grace.flatMap(all -> all.at(nowMs)));
+    }
+
     /** What a snapshot of that moment is called: {@code 2026-05-01t12.30.00z}. */
     public static String nameAt(long atMs) {
         return NAME.format(Instant.ofEpochMilli(atMs));
+    }
+
+    /** For programs built against earlier releases. */
+    public SnapshotSchedule(List<Rule> rules) {
+        this(rules, Optional.empty());
     }
 }

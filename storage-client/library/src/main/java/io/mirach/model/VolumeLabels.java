@@ -18,6 +18,9 @@ public record VolumeLabels(@HasDefault String project, @HasDefault Map<String, S
 
     public static final VolumeLabels NONE = new VolumeLabels(DEFAULT_PROJECT, Map.of());
 
+    /** The tag of a volume that an import is filling. */
+    public static final String UNFINISHED_IMPORT = "unfinished-import";
+
     public static final int MAX_TAGS = 32;
     private static final int MAX_VALUE_CHARS = 255;
     private static final Pattern KEY = Pattern.compile("[a-z0-9][a-z0-9._/-]{0,62}");

@@ -27,6 +27,7 @@ import picocli.CommandLine.Parameters;
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {
             BackupScheduleCommand.class,
+            PolicyCommands.class,
             BackupCommands.Now.class,
             BackupListCommand.class,
             BackupRestoreCommand.class,

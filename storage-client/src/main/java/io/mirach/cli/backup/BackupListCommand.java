@@ -15,6 +15,7 @@ import io.mirach.cli.ReadCommand;
 import io.mirach.cli.Table;
 import io.mirach.cli.Wording;
 import io.mirach.model.backup.Backup;
+import io.mirach.model.backup.Problem;
 import io.mirach.model.backup.SavedVolume;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -135,11 +136,17 @@ final class BackupListCommand extends ReadCommand<BackupListCommand.Shown> {
                     this::printChains);
         }
         List<Listed> rows = new ArrayList<>();
-        for (ChainView chain : meant.get().chains(client)) {
+        List<ChainView> chains = meant.get().chains(client);
+        for (ChainView chain : chains) {
             client.backups(chain.id())
                     .forEach(backup -> rows.add(new Listed(chain.store(), chain.id(), backup)));
         }
-        return shown(rows, BackupListCommand::printBackups);
+        return new Shown(
+                rows,
+                out -> {
+                    printBackups(rows, out);
+                    chains.forEach(chain -> BackupWording.printGrace(chain, out));
+                });
     }
 
     private Shown stored(
@@ -203,6 +210,9 @@ final class BackupListCommand extends ReadCommand<BackupListCommand.Shown> {
                             .orElse(""),
                     chain.id(),
                     BackupWording.of(chain.rules())
+                            + (chain.policies().isEmpty()
+                                    ? ""
+                                    : "; policy " + String.join(", ", chain.policies()))
                             + (chain.together().isEmpty()
                                     ? ""
                                     : "; with " + String.join(", ", chain.together())));
@@ -225,6 +235,7 @@ final class BackupListCommand extends ReadCommand<BackupListCommand.Shown> {
                                                     + Source.of(chain)
                                                     + ": "
                                                     + BackupWording.of(job)));
+            BackupWording.printGrace(chain, out);
             BackupWording.print(Source.of(chain), chain.problem().or(chain::upkeepProblem), out);
         }
     }
@@ -291,7 +302,12 @@ final class BackupListCommand extends ReadCommand<BackupListCommand.Shown> {
                                 volume.volume(),
                                 volume.project(),
                                 ByteSize.format(volume.sizeBytes()),
-                                volume.scheduled() ? "awaits its first backup" : "no schedule"));
+                                volume.problem()
+                                        .map(Problem::message)
+                                        .orElse(
+                                                volume.scheduled()
+                                                        ? "awaits its first backup"
+                                                        : "no schedule")));
         table.print(out, "");
     }
 

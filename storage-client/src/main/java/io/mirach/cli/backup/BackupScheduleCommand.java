@@ -2,12 +2,13 @@ package io.mirach.cli.backup;
 
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.SchedulePreview;
 import io.mirach.admin.backup.BackupCalls;
 import io.mirach.admin.backup.BackupClient;
 import io.mirach.admin.backup.BackupPaths;
 import io.mirach.admin.backup.BackupScheduleRequest;
 import io.mirach.admin.backup.ChainView;
-import io.mirach.cli.ChangeCommand;
+import io.mirach.cli.RetentionCommand;
 import io.mirach.cli.TimeSpan;
 import io.mirach.model.backup.BackupRule;
 import io.mirach.model.backup.BackupStore;
@@ -31,7 +32,8 @@ import picocli.CommandLine.Parameters;
                     + " interval is kept for that long. Several volumes form a consistency"
                     + " group and are backed up at the same instant. The schedule replaces"
                     + " their previous schedule in that store, and its retention also"
-                    + " applies to existing backups."
+                    + " applies to existing backups after a grace period.",
+            "To cover a project or a tag, future volumes included, see 'mirach backup policy'."
         },
         sortOptions = false,
         footer = {
@@ -41,7 +43,7 @@ import picocli.CommandLine.Parameters;
             "  mirach backup schedule db-data db-log --to paris --every 1m --keep 1h --every 1d --keep 30d --lock",
             "  mirach backup schedule vm1 --off"
         })
-final class BackupScheduleCommand extends ChangeCommand {
+final class BackupScheduleCommand extends RetentionCommand {
     /** One rule. */
     static final class RuleOptions {
         @Option(
@@ -102,13 +104,30 @@ final class BackupScheduleCommand extends ChangeCommand {
             names = "--off",
             description =
                     "Stop backing up these volumes; without --to, in all stores. Existing"
-                            + " backups are kept.")
+                            + " backups are kept. A matching policy takes over.")
     boolean off;
 
     @Option(names = "--no-wait", description = "Do not wait for the first backup.")
     boolean noWait;
 
+    BackupScheduleCommand() {
+        super("backups");
+    }
+
+    @Override
+    protected List<Optional<SchedulePreview>> previews(AdminClient client) {
+        return bodies(target(client)).stream()
+                .map(body -> client.calls().preview(BackupPaths.SCHEDULE_PREVIEW, body))
+                .toList();
+    }
+
     private String target(AdminClient client) {
+        store = Optional.of(target(client, store));
+        return store.get();
+    }
+
+    /** The store that is named, else the only writable one. */
+    static String target(AdminClient client, Optional<String> store) {
         if (store.isPresent()) {
             return store.get();
         }
@@ -142,7 +161,8 @@ final class BackupScheduleCommand extends ChangeCommand {
                                                         rules.stream()
                                                                 .map(RuleOptions::rule)
                                                                 .toList(),
-                                                        newChain))
+                                                        newChain,
+                                                        graceMs()))
                                 .toList());
     }
 
@@ -208,14 +228,20 @@ final class BackupScheduleCommand extends ChangeCommand {
         return "take "
                 + bodies(target(client)).stream()
                         .map(BackupScheduleCommand::wording)
-                        .collect(Collectors.joining("; "));
+                        .collect(Collectors.joining("; "))
+                + consequences(client);
     }
 
     @Override
     protected void change(AdminClient client, PrintWriter out) throws InterruptedException {
         BackupClient backups = new BackupClient(client);
         if (off) {
-            for (ChainView chain : scheduled(backups)) {
+            List<ChainView> ending = scheduled(backups);
+            if (ending.stream().anyMatch(chain -> !chain.policies().isEmpty())) {
+                // A policy's refusal must come before any chain has ended.
+                requireAccepted(client);
+            }
+            for (ChainView chain : ending) {
                 backups.unschedule(chain.id());
                 out.println(
                         "the chain of "
@@ -225,11 +251,16 @@ final class BackupScheduleCommand extends ChangeCommand {
             return;
         }
         List<ChainView> chains = new ArrayList<>();
-        for (BackupScheduleRequest body : bodies(target(client))) {
-            chains.addAll(backups.schedule(body));
-            out.println(wording(body));
-            out.flush();
-        }
+        replace(
+                client,
+                out,
+                () -> {
+                    for (BackupScheduleRequest body : bodies(target(client))) {
+                        chains.addAll(backups.schedule(body));
+                        out.println(wording(body));
+                        out.flush();
+                    }
+                });
         leaves("the backups go on; see 'mirach backup ls'");
         for (ChainView chain : chains) {
             if (!noWait && chain.newest().isEmpty()) {

@@ -1,7 +1,9 @@
 package io.mirach.cli.backup;
 
+import io.mirach.admin.backup.ChainView;
 import io.mirach.admin.backup.JobProgress;
 import io.mirach.cli.ByteSize;
+import io.mirach.cli.RetentionCommand;
 import io.mirach.cli.TimeSpan;
 import io.mirach.cli.Wording;
 import io.mirach.model.backup.BackupRule;
@@ -49,5 +51,17 @@ final class BackupWording {
                         out.println("  remedy: " + its.remedy());
                     }
                 });
+    }
+
+    static void printGrace(ChainView chain, PrintWriter out) {
+        RetentionCommand.graceLines(chain.grace())
+                .forEach(line -> out.println(Source.of(chain) + ": grace period " + line));
+        chain.expiring()
+                .ifPresent(
+                        some ->
+                                out.println(
+                                        "  "
+                                                + RetentionCommand.wording(some, "backups")
+                                                + "; to keep them, set the previous rules again"));
     }
 }

@@ -2,9 +2,11 @@ package io.mirach.cli.volume;
 
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.Routes;
+import io.mirach.admin.SchedulePreview;
 import io.mirach.admin.ScheduleRequest;
 import io.mirach.admin.VolumeAdminCalls;
-import io.mirach.cli.ChangeCommand;
+import io.mirach.cli.RetentionCommand;
 import io.mirach.cli.TimeSpan;
 import io.mirach.model.SnapshotSchedule;
 import io.mirach.protocol.ErrorCode;
@@ -30,7 +32,7 @@ import picocli.CommandLine.Parameters;
                     + " 'mirach snapshot rollback VOLUME --to TIME'. A schedule never"
                     + " deletes manual or protected snapshots.",
             "The new schedule replaces the previous one, and its retention also"
-                    + " applies to existing scheduled snapshots."
+                    + " applies to existing scheduled snapshots after a grace period."
         },
         sortOptions = false,
         footer = {
@@ -40,7 +42,7 @@ import picocli.CommandLine.Parameters;
             "  mirach snapshot schedule vm1 --off      keep the existing snapshots",
             "  mirach volume show vm1                  show the current schedule"
         })
-final class SnapshotScheduleCommand extends ChangeCommand {
+final class SnapshotScheduleCommand extends RetentionCommand {
     /** One rule. */
     static final class RuleOptions {
         @Option(
@@ -73,6 +75,20 @@ final class SnapshotScheduleCommand extends ChangeCommand {
     @Option(names = "--off", description = "Stop the schedule. Existing snapshots are kept.")
     boolean off;
 
+    SnapshotScheduleCommand() {
+        super("snapshots");
+    }
+
+    @Override
+    protected List<Optional<SchedulePreview>> previews(AdminClient client) {
+        return off
+                ? List.of()
+                : List.of(
+                        client.calls()
+                                .preview(
+                                        Routes.path(Routes.VOLUME_SCHEDULE_PREVIEW, name), body()));
+    }
+
     private ScheduleRequest body() {
         if (off != rules.isEmpty()) {
             throw new MirachException(
@@ -85,7 +101,9 @@ final class SnapshotScheduleCommand extends ChangeCommand {
                             ? Optional.empty()
                             : Optional.of(
                                     new SnapshotSchedule(
-                                            rules.stream().map(RuleOptions::rule).toList())));
+                                            rules.stream().map(RuleOptions::rule).toList(),
+                                            Optional.empty())),
+                    graceMs());
         } catch (IllegalArgumentException e) {
             throw new MirachException(ErrorCode.INVALID_ARGUMENT, e.getMessage(), e)
                     .withRemedy("keep frequent ones for a shorter time");
@@ -104,11 +122,19 @@ final class SnapshotScheduleCommand extends ChangeCommand {
 
     @Override
     protected String check(AdminClient client) {
-        return "take snapshots of volume " + name + ": " + wording(body().schedule());
+        return "take snapshots of volume "
+                + name
+                + ": "
+                + wording(body().schedule())
+                + consequences(client);
     }
 
     @Override
     protected void change(AdminClient client, PrintWriter out) {
+        replace(client, out, () -> send(client, out));
+    }
+
+    private void send(AdminClient client, PrintWriter out) {
         out.println(
                 "snapshots of volume "
                         + name

@@ -12,8 +12,10 @@ import io.mirach.admin.VolumeView;
 import io.mirach.cli.ByteSize;
 import io.mirach.cli.HostPaths;
 import io.mirach.cli.ReadCommand;
+import io.mirach.cli.RetentionCommand;
 import io.mirach.cli.Wording;
 import io.mirach.model.Pool;
+import io.mirach.model.SnapshotSchedule;
 import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
 import java.util.Optional;
@@ -114,6 +116,8 @@ final class VolumeShowCommand extends ReadCommand<VolumeShowCommand.Shown> {
                                                         ? ", being made independent"
                                                         : "")));
         out.println("schedule          " + SnapshotScheduleCommand.wording(v.schedule()));
+        RetentionCommand.graceLines(v.schedule().flatMap(SnapshotSchedule::grace))
+                .forEach(line -> out.println("grace period      " + line));
         out.println("project           " + v.labels().project());
         if (!v.labels().tags().isEmpty()) {
             out.println("tags              " + LabelOptions.wording(v.labels()));

@@ -1,9 +1,12 @@
 package io.mirach.server.admin;
 
 import io.javalin.http.Context;
+import io.mirach.admin.SchedulePreview;
 import io.mirach.admin.backup.AddKeyRequest;
 import io.mirach.admin.backup.AddStoreRequest;
 import io.mirach.admin.backup.BackupPaths;
+import io.mirach.admin.backup.BackupPolicyRequest;
+import io.mirach.admin.backup.BackupPolicyView;
 import io.mirach.admin.backup.BackupRestoreRequest;
 import io.mirach.admin.backup.BackupScheduleRequest;
 import io.mirach.admin.backup.BackupSummaryView;
@@ -53,6 +56,7 @@ final class BackupRoutes {
     static void add(ApiRoutes routes) {
         addStores(routes);
         addSchedules(routes);
+        addPolicies(routes);
         addChains(routes);
         addRestores(routes);
         addStandbys(routes);
@@ -109,6 +113,12 @@ final class BackupRoutes {
                 .lists(
                         ChainView.class,
                         (admin, request, body) -> admin.chainAdmin().schedule(body));
+        routes.post(BackupPaths.SCHEDULE_PREVIEW, Permission.MAINTAIN)
+                .named("previewBackupSchedule", "Show what a backup schedule would expire")
+                .body(BackupScheduleRequest.class)
+                .answers(
+                        SchedulePreview.class,
+                        (admin, request, body) -> admin.chainAdmin().preview(body));
         routes.delete(BackupPaths.CHAIN_SCHEDULE, Permission.MAINTAIN)
                 .named("endChain", "End a chain, and keep its backups")
                 .does((admin, request) -> admin.chainAdmin().unschedule(chain(request)));
@@ -142,6 +152,37 @@ final class BackupRoutes {
                                                 .filter(sought(request, UnprotectedView::volume))
                                                 .toList(),
                                         UnprotectedView::volume));
+    }
+
+    private static void addPolicies(ApiRoutes routes) {
+        routes.get(BackupPaths.POLICIES, Permission.OBSERVE)
+                .named("listBackupPolicies", "List the backup policies")
+                .paged()
+                .lists(
+                        BackupPolicyView.class,
+                        (admin, request) ->
+                                Paging.byName(
+                                        request,
+                                        admin.backupDesk().reports().policies(),
+                                        view -> view.policy().name()));
+        routes.post(BackupPaths.POLICIES, Permission.MAINTAIN)
+                .named("setBackupPolicy", "Back up the volumes of a project or tag")
+                .destroys()
+                .body(BackupPolicyRequest.class)
+                .answers(
+                        BackupPolicyView.class,
+                        (admin, request, body) -> admin.chainAdmin().setPolicy(body));
+        routes.post(BackupPaths.POLICY_PREVIEW, Permission.MAINTAIN)
+                .named("previewBackupPolicy", "Show what a backup policy would expire")
+                .body(BackupPolicyRequest.class)
+                .answers(
+                        SchedulePreview.class,
+                        (admin, request, body) -> admin.chainAdmin().preview(body));
+        routes.delete(BackupPaths.POLICY, Permission.MAINTAIN)
+                .named("removeBackupPolicy", "Remove a backup policy, and keep its backups")
+                .does(
+                        (admin, request) ->
+                                admin.chainAdmin().removePolicy(request.pathParam("name")));
     }
 
     private static void addChains(ApiRoutes routes) {

@@ -16,6 +16,7 @@ import io.mirach.admin.RenameRequest;
 import io.mirach.admin.ResizeRequest;
 import io.mirach.admin.RestoreRequest;
 import io.mirach.admin.Routes;
+import io.mirach.admin.SchedulePreview;
 import io.mirach.admin.ScheduleRequest;
 import io.mirach.admin.TrashedView;
 import io.mirach.admin.VolumeSettings;
@@ -90,6 +91,13 @@ final class VolumeRoutes {
                         VolumeView.class,
                         (admin, request, body) ->
                                 admin.volumeAdmin().schedule(NamedVolume.of(request), body));
+        routes.post(Routes.VOLUME_SCHEDULE_PREVIEW, Permission.CHANGE_VOLUMES)
+                .named("previewVolumeSchedule", "Show what a snapshot schedule would expire")
+                .body(ScheduleRequest.class)
+                .answers(
+                        SchedulePreview.class,
+                        (admin, request, body) ->
+                                admin.volumeAdmin().preview(NamedVolume.of(request), body));
         routes.post(Routes.VOLUME_SIZE, Permission.CHANGE_VOLUMES)
                 .named("resizeVolume", "Resize a volume")
                 .body(ResizeRequest.class)

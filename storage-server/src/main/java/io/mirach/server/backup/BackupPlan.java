@@ -21,10 +21,13 @@ import io.mirach.server.metadata.backup.SplitBrains;
 import io.mirach.server.metadata.backup.WrappingKey;
 import io.mirach.server.time.AgreedTime;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
 import java.util.function.Supplier;
 
 /** What workers have to do in one state of the meta group. Pure. */
@@ -32,6 +35,8 @@ public record BackupPlan(
         Backups backups, ClusterImage image, AgreedTime time, RecoveryHold hold, int level) {
     private static final long MIN_POLL_MS = 2_000;
     private static final long MAX_POLL_MS = 60_000;
+    private static final long SEALING_MS = 5_000;
+    private static final long URGENT_MS = Long.MAX_VALUE / 4;
 
     /**
      * Each store has lanes of its own at each worker. So long jobs do not keep the rest from
@@ -59,6 +64,7 @@ public record BackupPlan(
      *
      * @param holder the worker that the log names for it
      * @param pauseMs between two jobs of its subject
+     * @param overdueMs how long it has been due, as far as the log shows
      * @param job empty for a backup, whose attempt is logged first
      */
     record Due(
@@ -66,6 +72,7 @@ public record BackupPlan(
             int width,
             Optional<String> holder,
             long pauseMs,
+            long overdueMs,
             Optional<Schedule> schedule,
             Supplier<Optional<BackupJob>> job) {
         static Due of(String subject, Lane lane, String store, Supplier<BackupJob> job) {
@@ -74,6 +81,7 @@ public record BackupPlan(
                     lane.width,
                     Optional.empty(),
                     0,
+                    URGENT_MS,
                     Optional.empty(),
                     () -> Optional.of(job.get()));
         }
@@ -130,6 +138,29 @@ public record BackupPlan(
     }
 
     List<Due> due() {
+        return due(backups.schedules().values(), backups.chains().values());
+    }
+
+    /** The same for all followers, but only for the schedules and chains of these jobs. */
+    List<Due> dueAmong(List<JobId> jobs) {
+        Map<Long, Schedule> schedules = new TreeMap<>();
+        Map<UUID, Chain> chains = new TreeMap<>();
+        for (JobId job : jobs) {
+            // A subject is KIND/ID. Only chains have UUIDs, and all other ids come from one
+            // counter.
+            String id = turnOf(job.subject()).split("/", 2)[1];
+            if (id.contains("-")) {
+                UUID chain = UUID.fromString(id);
+                chains.computeIfAbsent(chain, backups.chains()::get);
+                backups.scheduleOf(chain).ifPresent(own -> schedules.put(own.id(), own));
+            } else {
+                schedules.computeIfAbsent(Long.valueOf(id), backups.schedules()::get);
+            }
+        }
+        return due(schedules.values(), chains.values());
+    }
+
+    private List<Due> due(Collection<Schedule> schedules, Collection<Chain> chains) {
         List<Due> due = new ArrayList<>();
         backups.followers().values().stream()
                 .filter(
@@ -137,11 +168,9 @@ public record BackupPlan(
                                 each.phase() == Follower.Phase.FOLLOWING
                                         && FollowerChanges.isSettled(image, each.volumes()))
                 .forEach(each -> due.add(due(each)));
-        backups.schedules().values().stream()
-                .filter(this::isDue)
-                .forEach(each -> due.add(due(each)));
-        backups.schedules().values().forEach(each -> marks(each).ifPresent(due::add));
-        for (Chain chain : backups.chains().values()) {
+        schedules.stream().filter(this::isDue).forEach(each -> due.add(due(each)));
+        schedules.forEach(each -> marks(each).ifPresent(due::add));
+        for (Chain chain : chains) {
             chores(chain)
                     .forEach(
                             (chore, number) ->
@@ -188,6 +217,7 @@ public record BackupPlan(
                         Lane.UPKEEP.width,
                         Optional.empty(),
                         MAX_POLL_MS,
+                        URGENT_MS,
                         Optional.empty(),
                         () ->
                                 Optional.of(
@@ -241,7 +271,10 @@ public record BackupPlan(
             return false;
         }
         if (schedule.run().isPresent()) {
-            return true;
+            // A snapshot that waits for a placement group gives up its place in the lane.
+            return isSealed(schedule)
+                    || Math.abs(time.toSchedule() - schedule.uploads().get(0).backup().takenAtMs())
+                            < SEALING_MS;
         }
         return Retention.isDue(backups, schedule, time.toSchedule())
                 && FollowerChanges.isSettled(
@@ -262,6 +295,18 @@ public record BackupPlan(
                                         .isPresent());
     }
 
+    private long overdueMs(Schedule schedule) {
+        if (schedule.wish()) {
+            return URGENT_MS;
+        }
+        long everyMs = BackupRule.shortest(schedule.rules()).everyMs();
+        Chain chain = backups.chain(schedule.chains().get(0));
+        return time.toSchedule()
+                - chain.newest()
+                        .map(newest -> newest.takenAtMs() + everyMs)
+                        .orElse(chain.terms().begunAtMs());
+    }
+
     private Due due(Schedule schedule) {
         Lane lane =
                 backups.chainsOf(schedule).stream().allMatch(chain -> chain.base().isPresent())
@@ -272,6 +317,7 @@ public record BackupPlan(
                 lane.width,
                 schedule.run().filter(run -> run.attempt() > 0).map(Schedule.Run::worker),
                 0,
+                overdueMs(schedule),
                 Optional.of(schedule),
                 Optional::empty);
     }
@@ -324,6 +370,7 @@ public record BackupPlan(
                 lane.width,
                 follower.claim().map(Follower.Claim::worker),
                 Math.max(MIN_POLL_MS, Math.min(MAX_POLL_MS, everyMs / 6)),
+                URGENT_MS,
                 Optional.empty(),
                 () ->
                         Optional.of(

@@ -8,6 +8,7 @@ import io.mirach.admin.backup.work.WorkRequest;
 import io.mirach.admin.backup.work.WorkView;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
+import io.mirach.model.VolumeId;
 import io.mirach.model.backup.Problem;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.scheduler.Scheduler;
@@ -18,6 +19,7 @@ import io.mirach.server.metadata.MetaReply;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.RecoveryHold;
 import io.mirach.server.metadata.backup.BackupChange;
+import io.mirach.server.metadata.backup.Coverage;
 import io.mirach.server.metadata.backup.Schedule;
 import io.mirach.server.time.AgreedTime;
 import io.mirach.server.time.ClusterClock;
@@ -26,6 +28,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Answers backup workers. The leader plans only when one asks, so no snapshot is taken that nobody
@@ -33,6 +36,10 @@ import java.util.concurrent.TimeUnit;
  * never blocks.
  */
 public final class Dispatch {
+    private static final long POLICIES_EVERY_MS = 1_000;
+
+    private final AtomicLong policiesAtMs = new AtomicLong();
+    private final Shortlist shortlist = new Shortlist();
     private final MetaGroup meta;
     private final ClusterMap map;
     private final ClusterClock clock;
@@ -85,6 +92,27 @@ public final class Dispatch {
 
     /** New jobs for a worker that was heard. */
     public CompletableFuture<List<WorkView.Given>> jobs(String worker) {
+        return applyPolicies().thenCombine(planned(worker), (applied, jobs) -> jobs);
+    }
+
+    /** It compares states, so it misses no way in which a volume, tag or key can come or go. */
+    private CompletableFuture<?> applyPolicies() {
+        BackupPlan plan = plan();
+        long nowMs = plan.time().toSchedule();
+        long lastMs = policiesAtMs.get();
+        List<VolumeId> outdated =
+                Math.abs(nowMs - lastMs) >= POLICIES_EVERY_MS
+                                && policiesAtMs.compareAndSet(lastMs, nowMs)
+                        ? new Coverage(plan.backups()).outdated(plan.image())
+                        : List.of();
+        if (outdated.isEmpty()) {
+            return CompletableFuture.completedFuture(outdated);
+        }
+        var change = new BackupChange.ApplyPolicies(outdated, nowMs, Scheduler.randomId());
+        return meta.propose(new BackupCommand(change)).thenRun(workers()::tell);
+    }
+
+    private CompletableFuture<List<WorkView.Given>> planned(String worker) {
         BackupPlan plan = plan();
         List<CompletableFuture<Optional<WorkView.Given>>> coming =
                 workers()
@@ -119,7 +147,7 @@ public final class Dispatch {
     }
 
     private List<BackupPlan.Due> due(BackupPlan plan) {
-        List<BackupPlan.Due> due = new ArrayList<>(plan.due());
+        List<BackupPlan.Due> due = new ArrayList<>(shortlist.due(plan, workers()));
         if (meta.state().level().inForce() >= ClusterLevel.KEY_VERSIONS) {
             due.addAll(new KeySurveys(plan.backups(), workers()).due());
         }

@@ -91,6 +91,7 @@ public final class KeySurveys {
                 job.width(),
                 job.holder(),
                 Math.max(MIN_PAUSE_MS, Math.min(MAX_PAUSE_MS, pauseMs)),
+                job.overdueMs(),
                 job.schedule(),
                 job.job());
     }

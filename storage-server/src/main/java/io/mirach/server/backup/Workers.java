@@ -9,8 +9,8 @@ import io.mirach.model.backup.Problem;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.scheduler.Scheduler;
+import io.mirach.server.metadata.backup.Schedule;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -78,6 +78,7 @@ public final class Workers {
     private final LongSupplier monotonicMs;
     private final Map<String, Heard> heard = new TreeMap<>();
     private final Map<String, Outcome> outcomes = new HashMap<>();
+    private final Map<String, Long> pickedAtMs = new HashMap<>();
     private final List<Awaited> awaited = new ArrayList<>();
     private CompletableFuture<Boolean> news = new CompletableFuture<>();
     private long term = Long.MIN_VALUE;
@@ -94,6 +95,7 @@ public final class Workers {
             listeningSinceMs = monotonicMs.getAsLong();
             heard.clear();
             outcomes.clear();
+            pickedAtMs.clear();
         }
         return this;
     }
@@ -160,6 +162,7 @@ public final class Workers {
     /** An earlier failure is neither shown nor delays the next job. */
     public synchronized void forget(String subject) {
         outcomes.remove(subject);
+        pickedAtMs.remove(subject);
         tell();
     }
 
@@ -179,6 +182,7 @@ public final class Workers {
         running.forEach(job -> jobs.put(job.id(), job.progress()));
         heard.put(worker, new Heard(nowMs, jobs));
         outcomes.values().removeIf(outcome -> nowMs - outcome.atMs() > REMEMBER_MS);
+        pickedAtMs.values().removeIf(atMs -> nowMs - atMs > REMEMBER_MS);
     }
 
     /**
@@ -210,7 +214,7 @@ public final class Workers {
                                                                         BackupPlan.storeOf(
                                                                                 question),
                                                                         () -> question))));
-        all.sort(Comparator.comparingLong(this::dueSinceMs));
+
         Set<String> busy = new HashSet<>();
         heard.values()
                 .forEach(
@@ -222,7 +226,7 @@ public final class Workers {
         List<JobId> admitted = new ArrayList<>(own.running().keySet());
         List<BackupPlan.Due> picked = new ArrayList<>();
         long nowMs = monotonicMs.getAsLong();
-        for (BackupPlan.Due due : all) {
+        for (BackupPlan.Due due : inTurn(all)) {
             JobId id = due.id();
             boolean unheard =
                     !hasHeardAll()
@@ -239,11 +243,37 @@ public final class Workers {
             admitted.add(id);
             if (ready.test(due)) {
                 picked.add(due);
+                pickedAtMs.put(id.subject(), nowMs);
                 own.running().put(id, new JobProgress(worker, 0, 0, Optional.empty()));
                 awaiting(id.subject()).forEach(each -> each.given().set(true));
             }
         }
         return picked;
+    }
+
+    /**
+     * The longest waiting first. That goes by the log, so a new leader continues the round. A job
+     * that was tried goes to the back, so failing volumes cannot fill a lane.
+     */
+    synchronized List<BackupPlan.Due> inTurn(List<BackupPlan.Due> all) {
+        long nowMs = monotonicMs.getAsLong();
+        return all.stream()
+                .map(due -> Map.entry(waitsSinceMs(due, nowMs), due))
+                .sorted(Map.Entry.comparingByKey())
+                .map(Map.Entry::getValue)
+                .toList();
+    }
+
+    private long waitsSinceMs(BackupPlan.Due due, long nowMs) {
+        String subject = due.id().subject();
+        // Taking the snapshot and the first attempt are one turn.
+        boolean begun =
+                due.schedule().flatMap(Schedule::run).filter(run -> run.attempt() == 0).isPresent();
+        if (begun || awaiting(subject).findAny().isPresent()) {
+            return Long.MIN_VALUE;
+        }
+        long triedMs = Math.max(dueSinceMs(due), pickedAtMs.getOrDefault(subject, Long.MIN_VALUE));
+        return Math.max(triedMs, nowMs - due.overdueMs());
     }
 
     /** A store may have half of the jobs that other stores leave. */

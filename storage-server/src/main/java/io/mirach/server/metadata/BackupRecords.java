@@ -1,5 +1,6 @@
 package io.mirach.server.metadata;
 
+import io.mirach.model.backup.BackupPolicy;
 import io.mirach.model.backup.BackupStore;
 import io.mirach.server.metadata.backup.Backups;
 import io.mirach.server.metadata.backup.Chain;
@@ -15,11 +16,13 @@ import java.util.Optional;
  * <pre>
  * backup-next-id  backup-store/NAME  backup-key/NAME  backup-chain/ID
  * backup-schedule/ID  backup-follower/ID  backup-erasure/ID
+ * backup-policy/NAME (level 5)
  * </pre>
  */
 final class BackupRecords {
     private static final String NEXT_ID = "backup-next-id";
     private static final String STORE = "backup-store";
+    private static final String POLICY = "backup-policy";
     private static final String KEY = "backup-key";
     private static final String CHAIN = "backup-chain";
     private static final String SCHEDULE = "backup-schedule";
@@ -33,6 +36,7 @@ final class BackupRecords {
             changes.put(NEXT_ID, to.nextId());
         }
         changes.between(STORE, from.stores(), to.stores());
+        changes.between(POLICY, from.policies(), to.policies());
         changes.between(KEY, from.keys(), to.keys());
         changes.between(CHAIN, from.chains(), to.chains());
         changes.between(SCHEDULE, from.schedules(), to.schedules());
@@ -45,6 +49,7 @@ final class BackupRecords {
         return switch (kind) {
             case NEXT_ID -> Optional.of(all.withNextId(MetaRecords.read(value, Long.class)));
             case STORE -> Optional.of(all.with(MetaRecords.read(value, BackupStore.class)));
+            case POLICY -> Optional.of(all.with(MetaRecords.read(value, BackupPolicy.class)));
             case KEY -> Optional.of(all.with(MetaRecords.read(value, WrappingKey.class)));
             case CHAIN -> Optional.of(all.with(MetaRecords.read(value, Chain.class)));
             case SCHEDULE -> Optional.of(all.with(MetaRecords.read(value, Schedule.class)));

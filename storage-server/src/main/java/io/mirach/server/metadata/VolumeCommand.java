@@ -101,6 +101,13 @@ public sealed interface VolumeCommand extends MetaCommand {
     record SetSchedule(VolumeId volume, Optional<SnapshotSchedule> schedule)
             implements VolumeCommand {
         @Override
+        public int level() {
+            return schedule.flatMap(SnapshotSchedule::grace).isPresent()
+                    ? ClusterLevel.POLICIES
+                    : 0;
+        }
+
+        @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return VolumeChanges.setSchedule(state, image, this);
         }

@@ -1,5 +1,6 @@
 package io.mirach.server.placement;
 
+import io.mirach.model.RetentionGrace;
 import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotSchedule;
 import java.util.ArrayDeque;
@@ -35,22 +36,47 @@ public record SchedulePlan(boolean take, List<Snapshot> delete) {
         boolean take = false;
         Set<Long> wanted = new HashSet<>();
         for (SnapshotSchedule.Rule rule : schedule.rules()) {
-            // The first of a period stands for it. The newest comes first here.
-            Deque<Snapshot> firsts = new ArrayDeque<>();
-            for (Snapshot snapshot : oldestFirst) {
-                if (beginsPeriod(rule, firsts, snapshot.createdAtMs())) {
-                    firsts.push(snapshot);
+            Deque<Snapshot> firsts = firsts(rule, oldestFirst);
+            take |= beginsPeriod(rule, firsts, nowMs);
+            wanted.addAll(retained(rule, firsts, nowMs, expires));
+        }
+        for (var old : RetentionGrace.previousOf(schedule.grace()).toList()) {
+            if (!expires || nowMs < old.untilMs()) {
+                List<Snapshot> earlier =
+                        oldestFirst.stream()
+                                .filter(each -> each.createdAtMs() <= old.changedAtMs())
+                                .toList();
+                if (old.rules().isEmpty()) {
+                    earlier.forEach(each -> wanted.add(each.id()));
+                }
+                for (SnapshotSchedule.Rule rule : old.rules()) {
+                    wanted.addAll(retained(rule, firsts(rule, earlier), nowMs, expires));
                 }
             }
-            take |= beginsPeriod(rule, firsts, nowMs);
-            firsts.stream()
-                    // More periods than these do not fit into the time to keep, even in part.
-                    .limit(rule.keepMs() / rule.everyMs() + 2)
-                    .filter(snapshot -> !expires || nowMs - snapshot.createdAtMs() < rule.keepMs())
-                    .forEach(snapshot -> wanted.add(snapshot.id()));
         }
         return new SchedulePlan(
                 take, oldestFirst.stream().filter(s -> !wanted.contains(s.id())).toList());
+    }
+
+    /** The first of a period stands for it. The newest comes first here. */
+    private static Deque<Snapshot> firsts(SnapshotSchedule.Rule rule, List<Snapshot> oldestFirst) {
+        Deque<Snapshot> firsts = new ArrayDeque<>();
+        for (Snapshot snapshot : oldestFirst) {
+            if (beginsPeriod(rule, firsts, snapshot.createdAtMs())) {
+                firsts.push(snapshot);
+            }
+        }
+        return firsts;
+    }
+
+    private static List<Long> retained(
+            SnapshotSchedule.Rule rule, Deque<Snapshot> firsts, long nowMs, boolean expires) {
+        return firsts.stream()
+                // More periods than these do not fit into the time to keep, even in part.
+                .limit(rule.keepMs() / rule.everyMs() + 2)
+                .filter(snapshot -> !expires || nowMs - snapshot.createdAtMs() < rule.keepMs())
+                .map(Snapshot::id)
+                .toList();
     }
 
     private static boolean beginsPeriod(

@@ -2,6 +2,7 @@ package io.mirach.server.placement;
 
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Project;
+import io.mirach.model.RetentionGrace;
 import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.Trashed;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /** What time brings about by itself: volumes leave the trash, snapshots are taken and go. Pure. */
 public final class Upkeep {
@@ -56,7 +58,13 @@ public final class Upkeep {
         LongStream.Builder moments = LongStream.builder();
         volume.lifecycle().trashed().ifPresent(trashed -> moments.add(trashed.untilMs()));
         if (volume.exists() && volume.lifecycle().schedule().isPresent()) {
-            for (SnapshotSchedule.Rule rule : volume.lifecycle().schedule().get().rules()) {
+            SnapshotSchedule schedule = volume.lifecycle().schedule().get().at(nowMs);
+            List<SnapshotSchedule.Rule> rules = new ArrayList<>(schedule.rules());
+            for (var old : RetentionGrace.previousOf(schedule.grace()).toList()) {
+                moments.add(old.untilMs());
+                rules.addAll(old.rules());
+            }
+            for (SnapshotSchedule.Rule rule : rules) {
                 moments.add((rule.periodOf(nowMs) + 1) * rule.everyMs());
                 volume.snapshots()
                         .forEach(snapshot -> moments.add(snapshot.createdAtMs() + rule.keepMs()));
@@ -76,6 +84,19 @@ public final class Upkeep {
             }
         }
         return OptionalLong.empty();
+    }
+
+    /** The snapshots that this schedule would delete now. */
+    public static Stream<Snapshot> expired(
+            SnapshotSchedule schedule, ClusterImage image, Volume volume, long nowMs) {
+        List<Step> steps = new ArrayList<>();
+        follow(schedule, image, volume, nowMs, true, steps);
+        return steps.stream()
+                .flatMap(
+                        step ->
+                                step instanceof VolumeStep.DeleteScheduled due
+                                        ? Stream.of(due.snapshot())
+                                        : Stream.empty());
     }
 
     private static void follow(

@@ -82,7 +82,16 @@ class OpenConsoleIT extends ConsoleCases {
                     .confirm("will be lost", "saved")
                     .send("Save");
             tab.shows("every 2d keep 8d");
+            tab.shows("Grace period until");
             pasting.choose("nas/saved", "Restore").type("Name", "saved-too").send("Restore");
+
+            tab.visit("/backup-policies", "Policies");
+            clicking.press("New policy").type("Name", "gold").type("Tag", "backup=gold");
+            tab.shows("Nothing expires now");
+            clicking.send("Save");
+            tab.shows("tag backup=gold");
+            clicking.choose("gold", "Remove").send("Remove");
+            tab.shows("No policies");
 
             Path away = Files.move(store, store.resolveSibling("unmounted"));
             tab.visit("/backups", "With backups");

@@ -22,6 +22,14 @@ public final class BackupCalls {
         return AdminCall.post(BackupPaths.SCHEDULES, request);
     }
 
+    public static AdminCall setPolicy(BackupPolicyRequest request) {
+        return AdminCall.post(BackupPaths.POLICIES, request);
+    }
+
+    public static AdminCall removePolicy(String name) {
+        return AdminCall.delete(filled(BackupPaths.POLICY, name));
+    }
+
     public static AdminCall unschedule(UUID chain) {
         return AdminCall.delete(filled(BackupPaths.CHAIN_SCHEDULE, chain));
     }

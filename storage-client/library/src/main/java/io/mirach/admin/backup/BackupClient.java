@@ -43,6 +43,19 @@ public final class BackupClient {
         return List.of(calls.one(BackupCalls.schedule(request), ChainView[].class));
     }
 
+    public List<BackupPolicyView> policies() {
+        return calls.all(BackupPaths.POLICIES, BackupPolicyView.class);
+    }
+
+    public BackupPolicyView setPolicy(BackupPolicyRequest request) {
+        return calls.one(BackupCalls.setPolicy(request), BackupPolicyView.class);
+    }
+
+    /** Its backups stay. */
+    public void removePolicy(String name) {
+        calls.call(BackupCalls.removePolicy(name));
+    }
+
     /** Ends a chain; its backups stay. */
     public void unschedule(UUID chain) {
         calls.call(BackupCalls.unschedule(chain));

@@ -9,6 +9,10 @@ public final class BackupPaths {
     public static final String STORED_CHAINS = STORE + "/chains";
     public static final String STORED_BACKUPS = STORED_CHAINS + "/{chain}/backups";
     public static final String SCHEDULES = "/v1/backup-schedules";
+    public static final String SCHEDULE_PREVIEW = SCHEDULES + "/preview";
+    public static final String POLICIES = "/v1/backup-policies";
+    public static final String POLICY = POLICIES + "/{name}";
+    public static final String POLICY_PREVIEW = "/v1/backup-policy-preview";
     public static final String CHAINS = "/v1/backup-chains";
     public static final String CHAIN = CHAINS + "/{chain}";
     public static final String CHAIN_SCHEDULE = CHAIN + "/schedule";

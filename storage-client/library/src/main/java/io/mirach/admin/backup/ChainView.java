@@ -1,8 +1,11 @@
 package io.mirach.admin.backup;
 
+import io.mirach.admin.ExpiringView;
+import io.mirach.model.RetentionGrace;
 import io.mirach.model.backup.BackupRule;
 import io.mirach.model.backup.Problem;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -23,6 +26,9 @@ import java.util.UUID;
  * @param upkeepProgress of a verification
  * @param problem why the last try of a backup failed
  * @param upkeepProblem why the last try of the upkeep failed
+ * @param policies that its rules come from; none if the schedule is the volume's own
+ * @param grace after a change of retention
+ * @param expiring the backups that only the grace period retains
  */
 public record ChainView(
         UUID id,
@@ -45,7 +51,14 @@ public record ChainView(
         Optional<JobProgress> progress,
         Optional<JobProgress> upkeepProgress,
         Optional<Problem> problem,
-        Optional<Problem> upkeepProblem) {
+        Optional<Problem> upkeepProblem,
+        List<String> policies,
+        Optional<RetentionGrace> grace,
+        Optional<ExpiringView> expiring) {
+    public ChainView {
+        policies = Objects.requireNonNullElse(policies, List.of());
+    }
+
     /** Where a chain is in its life. */
     public enum State {
         SCHEDULED,
@@ -55,5 +68,55 @@ public record ChainView(
         ENDED,
         /** Its objects are deleted, as soon as their locks allow. */
         REMOVING
+    }
+
+    /** For programs built against earlier releases. */
+    public ChainView(
+            UUID id,
+            String store,
+            String volume,
+            long volumeId,
+            String project,
+            String key,
+            State state,
+            long begunAtMs,
+            List<BackupRule> rules,
+            List<String> together,
+            int backups,
+            Optional<BackupView> newest,
+            long lastNumber,
+            boolean backingUp,
+            boolean late,
+            Optional<UUID> successor,
+            boolean upkeep,
+            Optional<JobProgress> progress,
+            Optional<JobProgress> upkeepProgress,
+            Optional<Problem> problem,
+            Optional<Problem> upkeepProblem) {
+        this(
+                id,
+                store,
+                volume,
+                volumeId,
+                project,
+                key,
+                state,
+                begunAtMs,
+                rules,
+                together,
+                backups,
+                newest,
+                lastNumber,
+                backingUp,
+                late,
+                successor,
+                upkeep,
+                progress,
+                upkeepProgress,
+                problem,
+                upkeepProblem,
+                List.of(),
+                Optional.empty(),
+                Optional.empty());
     }
 }

@@ -1,5 +1,6 @@
 package io.mirach.server.admin.backup;
 
+import io.mirach.admin.backup.BackupPolicyView;
 import io.mirach.admin.backup.BackupSummaryView;
 import io.mirach.admin.backup.BackupView;
 import io.mirach.admin.backup.ChainView;
@@ -60,6 +61,7 @@ public final class BackupReports {
     /** Whether there is work, and nobody to do it. */
     public boolean lacksWorker() {
         return (!backups.schedules().isEmpty()
+                        || !backups.policies().isEmpty()
                         || backups.followers().values().stream()
                                 .anyMatch(each -> each.phase() == Follower.Phase.FOLLOWING))
                 && workers.areMissing();
@@ -187,6 +189,8 @@ public final class BackupReports {
                                         ? ChainView.State.REMOVING
                                         : ChainView.State.ENDED);
         List<BackupRule> rules = schedule.map(Schedule::rules).orElse(List.of());
+        long nowMs = plan.time().toSchedule();
+        var grace = schedule.flatMap(Schedule::grace).flatMap(all -> all.at(nowMs));
         return new ChainView(
                 chain.id(),
                 chain.store(),
@@ -217,7 +221,11 @@ public final class BackupReports {
                 chores.stream().flatMap(each -> workers.progress(each).stream()).findFirst(),
                 schedule.flatMap(this::pause)
                         .or(() -> subject.filter(any -> backingUp).flatMap(this::problem)),
-                chores.stream().flatMap(each -> problem(each).stream()).findFirst());
+                chores.stream().flatMap(each -> problem(each).stream()).findFirst(),
+                schedule.map(Schedule::policies).orElse(List.of()),
+                grace,
+                grace.flatMap(
+                        any -> new ScheduleComparison(backups, backups, nowMs).expiring(chain)));
     }
 
     private boolean isLate(long takenAtMs, List<BackupRule> rules) {
@@ -251,7 +259,12 @@ public final class BackupReports {
                                         && backups.followerOf(volume.id()).isEmpty());
     }
 
+    public List<BackupPolicyView> policies() {
+        return tenant.isPresent() ? List.of() : new PolicyReports(plan, workers).all();
+    }
+
     public Stream<UnprotectedView> unprotected() {
+        PolicyReports policies = new PolicyReports(plan, workers);
         return ownVolumes()
                 .filter(
                         volume ->
@@ -266,7 +279,8 @@ public final class BackupReports {
                                         volume.name(),
                                         volume.project(),
                                         volume.sizeBytes(),
-                                        !backups.schedulesOf(volume.id()).isEmpty()));
+                                        !backups.schedulesOf(volume.id()).isEmpty(),
+                                        policies.problem(volume).map(this::told)));
     }
 
     public BackupSummaryView summary() {

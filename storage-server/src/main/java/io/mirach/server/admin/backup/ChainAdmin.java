@@ -1,6 +1,9 @@
 package io.mirach.server.admin.backup;
 
+import io.mirach.admin.SchedulePreview;
 import io.mirach.admin.backup.AddStoreRequest;
+import io.mirach.admin.backup.BackupPolicyRequest;
+import io.mirach.admin.backup.BackupPolicyView;
 import io.mirach.admin.backup.BackupScheduleRequest;
 import io.mirach.admin.backup.BackupView;
 import io.mirach.admin.backup.ChainView;
@@ -8,6 +11,7 @@ import io.mirach.admin.backup.StoredChainView;
 import io.mirach.admin.backup.VolumeBackupsView;
 import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.admin.backup.work.Problems;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.VolumeId;
 import io.mirach.model.backup.BackupId;
 import io.mirach.model.backup.BackupStore;
@@ -16,6 +20,9 @@ import io.mirach.protocol.MirachException;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.admin.volume.NamedVolume;
 import io.mirach.server.backup.BackupPlan;
+import io.mirach.server.metadata.BackupCommand;
+import io.mirach.server.metadata.MetaState;
+import io.mirach.server.metadata.MetaTransition;
 import io.mirach.server.metadata.backup.BackupChange;
 import io.mirach.server.metadata.backup.Backups;
 import io.mirach.server.metadata.backup.Chain;
@@ -28,7 +35,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Stores, schedules and chains. */
+/** Stores, schedules, policies and chains. */
 public final class ChainAdmin {
     private static final Logger LOG = LoggerFactory.getLogger(ChainAdmin.class);
 
@@ -88,22 +95,79 @@ public final class ChainAdmin {
     }
 
     public List<ChainView> schedule(BackupScheduleRequest request) {
-        List<VolumeId> volumes =
-                request.volumes().stream().map(name -> desk.volume(name).id()).toList();
         Backups before = desk.backups();
-        long id =
-                desk.change(
-                        new BackupChange.SetSchedule(
-                                volumes,
-                                request.store(),
-                                request.rules(),
-                                request.newChain(),
-                                desk.time().toSchedule(),
-                                Scheduler.randomId()));
+        List<VolumeId> volumes = volumesOf(request);
+        long id = desk.change(changeOf(request));
         if (request.newChain()) {
             new Handovers(desk).endSplits(before, volumes);
         }
         return ordered(Stream.ofNullable(desk.backups().schedules().get(id)).toList());
+    }
+
+    private List<VolumeId> volumesOf(BackupScheduleRequest request) {
+        return request.volumes().stream().map(name -> desk.volume(name).id()).toList();
+    }
+
+    private BackupChange changeOf(BackupScheduleRequest request) {
+        var plain =
+                new BackupChange.SetSchedule(
+                        volumesOf(request),
+                        request.store(),
+                        request.rules(),
+                        request.newChain(),
+                        desk.time().toSchedule(),
+                        Scheduler.randomId());
+        return desk.leader().level().inForce() < ClusterLevel.POLICIES
+                        && request.graceMs().orElse(0L) == 0
+                ? plain
+                : new BackupChange.Reschedule(plain, request.graceMs());
+    }
+
+    private BackupChange changeOf(BackupPolicyRequest request) {
+        desk.leader().requireLevel(ClusterLevel.POLICIES, "a backup policy");
+        return new BackupChange.SetPolicy(
+                request.policy(),
+                request.graceMs(),
+                desk.time().toSchedule(),
+                Scheduler.randomId());
+    }
+
+    public SchedulePreview preview(BackupScheduleRequest request) {
+        return preview(changeOf(request));
+    }
+
+    public SchedulePreview preview(BackupPolicyRequest request) {
+        return preview(changeOf(request));
+    }
+
+    private SchedulePreview preview(BackupChange change) {
+        desk.leader().requireLevel(change.level(), "this change");
+        MetaState state = desk.leader().state();
+        MetaTransition made = MetaTransition.apply(state, new BackupCommand(change));
+        made.reply().orThrowUnlogged();
+        return new ScheduleComparison(
+                        state.backups(), made.next().backups(), desk.time().toSchedule())
+                .preview();
+    }
+
+    public BackupPolicyView setPolicy(BackupPolicyRequest request) {
+        desk.change(changeOf(request));
+        String name = request.policy().name();
+        return desk.reports().policies().stream()
+                .filter(view -> view.policy().name().equals(name))
+                .findFirst()
+                .orElseThrow(
+                        () ->
+                                Backups.missing(
+                                        "backup policy " + name + " any longer",
+                                        "mirach backup policy ls"));
+    }
+
+    public void removePolicy(String name) {
+        desk.leader().requireLevel(ClusterLevel.POLICIES, "a backup policy");
+        desk.change(
+                new BackupChange.RemovePolicy(
+                        name, desk.time().toSchedule(), Scheduler.randomId()));
     }
 
     private List<ChainView> ordered(List<Schedule> schedules) {

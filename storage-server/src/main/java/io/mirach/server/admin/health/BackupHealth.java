@@ -4,6 +4,7 @@ import io.mirach.admin.StatusView;
 import io.mirach.admin.StatusView.BackupAge;
 import io.mirach.admin.StatusView.Health;
 import io.mirach.admin.StatusView.Reason;
+import io.mirach.admin.backup.BackupPolicyView;
 import io.mirach.admin.backup.BackupSummaryView;
 import io.mirach.admin.backup.BackupView;
 import io.mirach.admin.backup.ChainView;
@@ -33,6 +34,7 @@ public record BackupHealth(
         BackupSummaryView summary,
         List<ChainView> chains,
         Set<UUID> paused,
+        List<BackupPolicyView> policies,
         Set<UUID> reverted,
         List<RestoreView> restores,
         List<StandbyView> standbys,
@@ -64,6 +66,7 @@ public record BackupHealth(
                 reports.summary(),
                 reports.chains(),
                 reports.paused(),
+                reports.policies(),
                 reports.revertedSince(nowMs - REVERTED_WARNING_MS),
                 reports.restores(),
                 reports.standbys(),
@@ -209,6 +212,18 @@ public record BackupHealth(
 
     private Stream<Reason> failing() {
         List<Failure> all = new ArrayList<>();
+        for (BackupPolicyView view : policies) {
+            for (BackupPolicyView.Blocked each : view.problems()) {
+                // The others are normal, or reported with their chains.
+                if (each.unscheduled()) {
+                    all.add(
+                            new Failure(
+                                    "policy " + view.policy().name() + " for " + each.volume(),
+                                    view.policy().store(),
+                                    each.problem()));
+                }
+            }
+        }
         for (ChainView chain : chains) {
             add(
                     all,

@@ -323,7 +323,7 @@ public final class ClusterReports {
                 volume.limits(),
                 volume.lifecycle().size().pendingBytes(),
                 volume.lifecycle().labels(),
-                volume.lifecycle().schedule(),
+                volume.lifecycle().schedule().map(schedule -> schedule.at(nowMs)),
                 // A tenant does not see a parent in another project.
                 volume.origin()
                         .filter(origin -> image.volumes().containsKey(origin.volume()))

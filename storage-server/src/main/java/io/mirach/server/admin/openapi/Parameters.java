@@ -66,6 +66,7 @@ final class Parameters {
             case "verify" -> path(name, long.class, "From the answer that began the comparison.");
             case "access" ->
                     path(name, String.class, "`user`, `node`, `gateway`, `client` or `id`.");
+            case "policies" -> path(name, String.class, "The backup policy's name.");
             case "stores" -> path(name, String.class, "The backup store's name.");
             case "chains" -> path(name, UUID.class, "The chain's id.");
             case "backups" -> path(name, long.class, "The backup's number.");

@@ -3,11 +3,13 @@ package io.mirach.server.admin.volume;
 import io.mirach.admin.CreateVolumeRequest;
 import io.mirach.admin.RenameRequest;
 import io.mirach.admin.ResizeRequest;
+import io.mirach.admin.SchedulePreview;
 import io.mirach.admin.ScheduleRequest;
 import io.mirach.admin.VolumeSettings;
 import io.mirach.admin.VolumeView;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.IoLimitsChange;
 import io.mirach.model.Pool;
 import io.mirach.model.Volume;
@@ -202,10 +204,28 @@ public final class VolumeAdmin {
     }
 
     public VolumeView schedule(NamedVolume named, ScheduleRequest request) {
-        VolumeId id = named.in(leader.readyImage()).id();
-        leader.change(new VolumeCommand.SetSchedule(id, request.schedule()));
-        ClusterImage image = leader.image();
-        return view(leader, image, id);
+        SnapshotRescheduling change = changeOf(named, request);
+        VolumeId id = change.volume().id();
+        leader.change(new VolumeCommand.SetSchedule(id, change.next()));
+        return view(leader, leader.image(), id);
+    }
+
+    public SchedulePreview preview(NamedVolume named, ScheduleRequest request) {
+        return changeOf(named, request).preview(leader.wholeImage());
+    }
+
+    private SnapshotRescheduling changeOf(NamedVolume named, ScheduleRequest request) {
+        Volume volume = named.in(leader.readyImage());
+        if (request.graceMs().orElse(0L) > 0) {
+            leader.requireLevel(ClusterLevel.POLICIES, "a grace period");
+        }
+        return new SnapshotRescheduling(
+                volume,
+                request.schedule(),
+                leader.level().inForce() < ClusterLevel.POLICIES
+                        ? Optional.of(0L)
+                        : request.graceMs(),
+                clock.time().toSchedule());
     }
 
     /** Returns once it has its new size; if that takes long, the answer says what is pending. */

@@ -8,6 +8,7 @@ import io.mirach.model.PlacementGroupId;
 import io.mirach.model.VolumeId;
 import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.BackupId;
+import io.mirach.model.backup.BackupPolicy;
 import io.mirach.model.backup.BackupRule;
 import io.mirach.model.backup.BackupStore;
 import io.mirach.model.backup.WrappedKey;
@@ -23,6 +24,10 @@ import java.util.UUID;
     @JsonSubTypes.Type(value = BackupChange.RemoveStore.class, name = "remove-store"),
     @JsonSubTypes.Type(value = BackupChange.SetSchedule.class, name = "set-schedule"),
     @JsonSubTypes.Type(value = BackupChange.Unschedule.class, name = "unschedule"),
+    @JsonSubTypes.Type(value = BackupChange.Reschedule.class, name = "reschedule"),
+    @JsonSubTypes.Type(value = BackupChange.SetPolicy.class, name = "set-policy"),
+    @JsonSubTypes.Type(value = BackupChange.RemovePolicy.class, name = "remove-policy"),
+    @JsonSubTypes.Type(value = BackupChange.ApplyPolicies.class, name = "apply-policies"),
     @JsonSubTypes.Type(value = BackupChange.OrderBackup.class, name = "order-backup"),
     @JsonSubTypes.Type(value = BackupChange.Demote.class, name = "demote"),
     @JsonSubTypes.Type(value = BackupChange.Begin.class, name = "begin"),
@@ -96,6 +101,48 @@ public sealed interface BackupChange {
         @Override
         public long applyTo(Edit edit) {
             return ScheduleChanges.set(edit, this);
+        }
+    }
+
+    /** The changes that came with policies and grace periods. */
+    sealed interface OfPolicies extends BackupChange {
+        @Override
+        default int level() {
+            return ClusterLevel.POLICIES;
+        }
+    }
+
+    /** Sets a schedule with a grace period. Reply: the schedule's id. */
+    record Reschedule(SetSchedule schedule, Optional<Long> graceMs) implements OfPolicies {
+        @Override
+        public long applyTo(Edit edit) {
+            return ScheduleChanges.reschedule(edit, schedule, graceMs);
+        }
+    }
+
+    record SetPolicy(BackupPolicy policy, Optional<Long> graceMs, long atMs, UUID seed)
+            implements OfPolicies {
+        @Override
+        public long applyTo(Edit edit) {
+            new PolicyChanges(edit, atMs, seed).set(policy, graceMs);
+            return 0;
+        }
+    }
+
+    record RemovePolicy(String name, long atMs, UUID seed) implements OfPolicies {
+        @Override
+        public long applyTo(Edit edit) {
+            new PolicyChanges(edit, atMs, seed).remove(name);
+            return 0;
+        }
+    }
+
+    /** Gives these volumes the schedules that the policies ask for when the entry applies. */
+    record ApplyPolicies(List<VolumeId> volumes, long atMs, UUID seed) implements OfPolicies {
+        @Override
+        public long applyTo(Edit edit) {
+            new PolicyChanges(edit, atMs, seed).applyTo(volumes);
+            return 0;
         }
     }
 

@@ -3,6 +3,7 @@ package io.mirach.server.metadata.backup;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.model.backup.BackupId;
+import io.mirach.model.backup.BackupPolicy;
 import io.mirach.model.backup.BackupStore;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -27,6 +28,7 @@ import org.pcollections.TreePSet;
  */
 public record Backups(
         long nextId,
+        TreePMap<String, BackupPolicy> policies,
         TreePMap<String, BackupStore> stores,
         TreePMap<String, WrappingKey> keys,
         TreePMap<UUID, Chain> chains,
@@ -38,6 +40,7 @@ public record Backups(
     public static final Backups NONE =
             new Backups(
                     1,
+                    TreePMap.empty(),
                     TreePMap.empty(),
                     TreePMap.empty(),
                     TreePMap.empty(),
@@ -151,7 +154,8 @@ public record Backups(
     }
 
     public Backups withNextId(long next) {
-        return new Backups(next, stores, keys, chains, schedules, followers, erasures, index);
+        return new Backups(
+                next, policies, stores, keys, chains, schedules, followers, erasures, index);
     }
 
     public Backups with(BackupStore store) {
@@ -159,7 +163,17 @@ public record Backups(
     }
 
     Backups withStores(TreePMap<String, BackupStore> next) {
-        return new Backups(nextId, next, keys, chains, schedules, followers, erasures, index);
+        return new Backups(
+                nextId, policies, next, keys, chains, schedules, followers, erasures, index);
+    }
+
+    public Backups with(BackupPolicy policy) {
+        return withPolicies(policies.plus(policy.name(), policy));
+    }
+
+    Backups withPolicies(TreePMap<String, BackupPolicy> next) {
+        return new Backups(
+                nextId, next, stores, keys, chains, schedules, followers, erasures, index);
     }
 
     public Backups with(WrappingKey key) {
@@ -167,12 +181,14 @@ public record Backups(
     }
 
     Backups withKeys(TreePMap<String, WrappingKey> next) {
-        return new Backups(nextId, stores, next, chains, schedules, followers, erasures, index);
+        return new Backups(
+                nextId, policies, stores, next, chains, schedules, followers, erasures, index);
     }
 
     public Backups with(Erasure erasure) {
         return new Backups(
                 nextId,
+                policies,
                 stores,
                 keys,
                 chains,
@@ -196,6 +212,7 @@ public record Backups(
         TreePSet<UUID> own = change.apply(index.chains.getOrDefault(volume, TreePSet.empty()));
         return new Backups(
                 nextId,
+                policies,
                 stores,
                 keys,
                 next,
@@ -218,6 +235,7 @@ public record Backups(
         }
         return new Backups(
                 nextId,
+                policies,
                 stores,
                 keys,
                 chains,
@@ -238,6 +256,7 @@ public record Backups(
         }
         return new Backups(
                 nextId,
+                policies,
                 stores,
                 keys,
                 chains,
@@ -250,6 +269,7 @@ public record Backups(
     Backups without(Follower follower) {
         return new Backups(
                 nextId,
+                policies,
                 stores,
                 keys,
                 chains,

@@ -47,6 +47,7 @@ final class ChainChanges {
     static void removeStore(Edit edit, String name) {
         Backups all = edit.backups();
         all.store(name);
+        PolicyChanges.requireUnused(all, name);
         if (all.schedules().values().stream().anyMatch(each -> each.store().equals(name))
                 || all.followers().values().stream()
                         .anyMatch(

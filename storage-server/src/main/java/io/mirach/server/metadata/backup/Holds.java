@@ -181,6 +181,7 @@ public final class Holds {
                                 each.phase() == Follower.Phase.OVER
                                         && each.members().get(0).project().equals(project))
                 .forEach(restore -> edit.set(edit.backups().without(restore)));
+        PolicyChanges.removeOf(edit, project);
     }
 
     /**

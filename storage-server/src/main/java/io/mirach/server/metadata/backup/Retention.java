@@ -1,9 +1,11 @@
 package io.mirach.server.metadata.backup;
 
+import io.mirach.model.RetentionGrace;
 import io.mirach.model.backup.BackupRule;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** When backups are due, how long they are locked, and which ones expire. */
 public final class Retention {
@@ -61,7 +63,7 @@ public final class Retention {
      * The times of the backups that stay, in all chains alike. The first backup of a period stands
      * for it, and so does its first sound one.
      */
-    static Set<Long> wantedMs(List<Chain> chains, List<BackupRule> rules, long newestMs) {
+    public static Set<Long> wantedMs(List<Chain> chains, List<BackupRule> rules, long newestMs) {
         List<Chain.Kept> all = chains.stream().flatMap(chain -> chain.kept().stream()).toList();
         Set<Long> wanted = new HashSet<>();
         long shortestMs = BackupRule.shortest(rules).keepMs();
@@ -88,5 +90,55 @@ public final class Retention {
             }
         }
         return wanted;
+    }
+
+    /** The same, with what the schedule's grace period retains. */
+    public static Set<Long> wantedMs(List<Chain> chains, Schedule schedule, long newestMs) {
+        Set<Long> wanted = wantedMs(chains, schedule.rules(), newestMs);
+        RetentionGrace.previousOf(schedule.grace())
+                .filter(old -> old.untilMs() > newestMs)
+                .flatMap(old -> retainedMs(chains, old, newestMs))
+                .forEach(wanted::add);
+        return wanted;
+    }
+
+    private static Stream<Long> retainedMs(
+            List<Chain> chains, RetentionGrace.Previous old, long newestMs) {
+        Stream<Long> all =
+                old.rules().isEmpty()
+                        ? chains.stream()
+                                .flatMap(chain -> chain.kept().stream())
+                                .map(Chain.Kept::takenAtMs)
+                        : wantedMs(chains, rulesOf(old), newestMs).stream();
+        return all.filter(takenAtMs -> takenAtMs <= old.changedAtMs());
+    }
+
+    private static List<BackupRule> rulesOf(RetentionGrace.Previous old) {
+        return old.rules().stream()
+                .map(rule -> new BackupRule(rule.everyMs(), rule.keepMs(), false))
+                .toList();
+    }
+
+    /**
+     * The present and previous rules of a schedule that retain more than its next ones.
+     *
+     * @param inFull whether its backups keep their whole retention, instead of a grace period
+     */
+    static Stream<RetentionGrace.Previous> replaced(
+            Schedule old, List<BackupRule> next, long atMs, boolean inFull) {
+        var rules = old.rules().stream().map(BackupRule::periods).toList();
+        long longestMs = old.rules().stream().mapToLong(BackupRule::keepMs).max().orElseThrow();
+        var present =
+                inFull
+                        ? new RetentionGrace.Previous(rules, atMs, atMs + longestMs)
+                        : RetentionGrace.Previous.replaced(rules, atMs);
+        return Stream.concat(RetentionGrace.previousOf(old.grace()), Stream.of(present))
+                .filter(each -> !covers(next, each));
+    }
+
+    /** Manual backups go by the shortest rule, so even an added rule can shorten retention. */
+    private static boolean covers(List<BackupRule> next, RetentionGrace.Previous old) {
+        return old.coveredBy(next.stream().map(BackupRule::periods).toList())
+                && BackupRule.shortest(next).keepMs() >= BackupRule.shortest(rulesOf(old)).keepMs();
     }
 }

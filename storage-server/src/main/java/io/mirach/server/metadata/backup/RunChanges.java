@@ -160,7 +160,7 @@ final class RunChanges {
                     edit,
                     chains,
                     Retention.wantedMs(
-                            chains, schedule.rules(), run.uploads().get(0).backup().takenAtMs()));
+                            chains, schedule, run.uploads().get(0).backup().takenAtMs()));
         }
     }
 

@@ -1,10 +1,13 @@
 package io.mirach.server.metadata.backup;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import io.mirach.model.RetentionGrace;
 import io.mirach.model.VolumeId;
 import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.BackupRule;
 import io.mirach.model.backup.Region;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -14,6 +17,7 @@ import java.util.UUID;
  * @param wish for a backup before its time
  * @param demoted whether its volumes are closed, and get only backups that are wished for
  * @param run the backup that is under way
+ * @param policies that its rules come from; none if it is its volumes' own
  */
 public record Schedule(
         long id,
@@ -22,7 +26,9 @@ public record Schedule(
         List<BackupRule> rules,
         boolean wish,
         boolean demoted,
-        Optional<Run> run) {
+        Optional<Run> run,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> policies,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<RetentionGrace> grace) {
 
     /**
      * @param attempt unique in the cluster; 0 before the first
@@ -46,24 +52,32 @@ public record Schedule(
         }
     }
 
+    public Schedule {
+        policies = Objects.requireNonNullElse(policies, List.of());
+    }
+
     public List<Upload> uploads() {
         return run.map(Run::uploads).orElse(List.of());
     }
 
     Schedule with(Optional<Run> next) {
-        return new Schedule(id, store, chains, rules, wish, demoted, next);
+        return new Schedule(id, store, chains, rules, wish, demoted, next, policies, grace);
     }
 
     Schedule with(List<UUID> nextChains, List<BackupRule> nextRules) {
-        return new Schedule(id, store, nextChains, nextRules, wish, demoted, run);
+        return new Schedule(id, store, nextChains, nextRules, wish, demoted, run, policies, grace);
     }
 
     Schedule wishing(boolean next) {
-        return new Schedule(id, store, chains, rules, next, demoted, run);
+        return new Schedule(id, store, chains, rules, next, demoted, run, policies, grace);
     }
 
     /** Either way a backup follows, so that standbys learn of it. */
     Schedule demoting(boolean next) {
-        return new Schedule(id, store, chains, rules, true, next, run);
+        return new Schedule(id, store, chains, rules, true, next, run, policies, grace);
+    }
+
+    Schedule governed(List<String> nextPolicies, Optional<RetentionGrace> nextGrace) {
+        return new Schedule(id, store, chains, rules, wish, demoted, run, nextPolicies, nextGrace);
     }
 }

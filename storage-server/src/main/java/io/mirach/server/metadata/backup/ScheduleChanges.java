@@ -1,5 +1,6 @@
 package io.mirach.server.metadata.backup;
 
+import io.mirach.model.RetentionGrace;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.model.backup.BackupRule;
@@ -11,13 +12,32 @@ import io.mirach.protocol.MirachException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /** Chains begin, join and leave schedules, and end. */
 final class ScheduleChanges {
     private ScheduleChanges() {}
+
+    static long reschedule(Edit edit, BackupChange.SetSchedule order, Optional<Long> graceMs) {
+        Backups before = edit.backups();
+        long id = set(edit, order);
+        Schedule next = Objects.requireNonNull(edit.backups().schedules().get(id));
+        Stream<RetentionGrace.Previous> previous =
+                next.chains().stream()
+                        .flatMap(chain -> before.scheduleOf(chain).stream())
+                        .flatMap(old -> Retention.replaced(old, next.rules(), order.atMs(), false));
+        edit.set(
+                edit.backups()
+                        .with(
+                                next.governed(
+                                        List.of(),
+                                        RetentionGrace.of(previous, order.atMs(), graceMs))));
+        return id;
+    }
 
     static long set(Edit edit, BackupChange.SetSchedule order) {
         requireFit(edit.backups().store(order.store()), order.rules());
@@ -57,7 +77,7 @@ final class ScheduleChanges {
         return add(edit, order.store(), chains, order.rules());
     }
 
-    private static void requireFit(BackupStore store, List<BackupRule> rules) {
+    static void requireFit(BackupStore store, List<BackupRule> rules) {
         String again = ", then repeat 'mirach backup-store add'";
         if (!store.writable()) {
             throw Edit.conflict(
@@ -83,6 +103,8 @@ final class ScheduleChanges {
                                         rules,
                                         false,
                                         false,
+                                        Optional.empty(),
+                                        List.of(),
                                         Optional.empty())));
         return id;
     }
@@ -172,6 +194,7 @@ final class ScheduleChanges {
     }
 
     static void unschedule(Edit edit, UUID chain) {
+        PolicyChanges.requireNotCovered(edit, chain);
         if (edit.backups().scheduleOf(chain).filter(Schedule::demoted).isPresent()) {
             Holds.requireOpen(edit.backups(), edit.volume(edit.backups().chain(chain).volume()));
         }

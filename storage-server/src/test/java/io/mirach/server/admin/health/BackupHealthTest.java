@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.admin.StatusView.BackupAge;
 import io.mirach.admin.StatusView.Reason;
+import io.mirach.admin.backup.BackupPolicyView;
 import io.mirach.admin.backup.BackupSummaryView;
 import io.mirach.admin.backup.BackupView;
 import io.mirach.admin.backup.ChainView;
@@ -12,6 +13,8 @@ import io.mirach.admin.backup.KeyView;
 import io.mirach.admin.backup.RestoreView;
 import io.mirach.admin.backup.StandbyView;
 import io.mirach.model.backup.BackupId;
+import io.mirach.model.backup.BackupPolicy;
+import io.mirach.model.backup.BackupRule;
 import io.mirach.model.backup.Problem;
 import io.mirach.server.telemetry.NodeMetrics;
 import java.io.IOException;
@@ -43,6 +46,7 @@ class BackupHealthTest {
     private final List<StandbyView> standbys = new ArrayList<>();
 
     private final List<KeyView> keys = new ArrayList<>();
+    private final List<BackupPolicyView> policies = new ArrayList<>();
     private Set<UUID> paused = Set.of();
     private Set<UUID> reverted = Set.of();
 
@@ -51,6 +55,7 @@ class BackupHealthTest {
                 new BackupSummaryView(workers, 1, 2, 7, standbys.size()),
                 chains,
                 paused,
+                policies,
                 reverted,
                 restores,
                 standbys,
@@ -227,5 +232,29 @@ class BackupHealthTest {
 
         assertThat(codes()).containsExactly("CLUSTER_REVERTED");
         assertThat(health().reasons().get(0).remedy()).contains("restore paris/" + ID);
+    }
+
+    @Test
+    void aVolumeThatAPolicyCannotScheduleIsReportedUnlessThatIsNormal() {
+        var policy =
+                new BackupPolicy(
+                        "gold",
+                        Optional.of("shop"),
+                        Optional.empty(),
+                        Optional.empty(),
+                        "paris",
+                        List.of(new BackupRule(60_000, 60_000, false)));
+        for (boolean unscheduled : List.of(false, true)) {
+            assertThat(codes()).isEmpty();
+            policies.add(
+                    new BackupPolicyView(
+                            policy,
+                            1,
+                            0,
+                            0,
+                            1,
+                            List.of(new BackupPolicyView.Blocked("db", FULL, unscheduled))));
+        }
+        assertThat(codes()).containsExactly("BACKUP_FAILING");
     }
 }

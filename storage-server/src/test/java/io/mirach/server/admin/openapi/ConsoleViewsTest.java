@@ -40,6 +40,7 @@ class ConsoleViewsTest {
     private static final List<String> ANSWERS =
             List.of(
                     "AccessView",
+                    "BackupPolicyView",
                     "BackupStore",
                     "BackupSummaryView",
                     "BackupView",
@@ -58,6 +59,7 @@ class ConsoleViewsTest {
                     "ProjectView",
                     "PromotionView",
                     "RestoreView",
+                    "SchedulePreview",
                     "SessionView",
                     "StandbyView",
                     "TopologyView",
@@ -71,6 +73,7 @@ class ConsoleViewsTest {
     // Any other type has its schema's name, without "View".
     private static final Map<String, String> NAMES =
             Map.ofEntries(
+                    entry("BackupPolicyView", "PolicyState"),
                     entry("ClusterView", "Members"),
                     entry("ExportView", "NbdExport"),
                     entry("FoundVolumesRow", "FoundVolume"),

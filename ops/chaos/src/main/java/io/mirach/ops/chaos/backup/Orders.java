@@ -93,7 +93,8 @@ final class Orders {
 
     private List<ChainView> schedule(BackupRule rule) {
         return api.schedule(
-                new BackupScheduleRequest(WrittenSet.VOLUMES, STORE, List.of(rule), false));
+                new BackupScheduleRequest(
+                        WrittenSet.VOLUMES, STORE, List.of(rule), false, Optional.empty()));
     }
 
     /** Waits for a meta leader that answers. */

@@ -34,7 +34,8 @@ public final class DatedVolumes {
     private static final Duration LOCK = Duration.ofDays(30);
     private static final Duration TRASH_KEEP = Duration.ofDays(7);
     private static final SnapshotSchedule SCHEDULE =
-            new SnapshotSchedule(List.of(new SnapshotSchedule.Rule(5_000, 600_000)));
+            new SnapshotSchedule(
+                    List.of(new SnapshotSchedule.Rule(5_000, 600_000)), Optional.empty());
 
     private final Cluster cluster;
     private final AdminClient admin;
@@ -66,7 +67,11 @@ public final class DatedVolumes {
             new Administrator(cluster).take(LOCKED, () -> {});
             setDeadlines();
         }
-        ask(() -> admin.schedule(KEPT, new ScheduleRequest(Optional.of(SCHEDULE))));
+        ask(
+                () ->
+                        admin.schedule(
+                                KEPT,
+                                new ScheduleRequest(Optional.of(SCHEDULE), Optional.empty())));
         check();
     }
 
@@ -120,7 +125,7 @@ public final class DatedVolumes {
 
     /** Stops the schedule. */
     public void end() throws InterruptedException {
-        ask(() -> admin.schedule(KEPT, new ScheduleRequest(Optional.empty())));
+        ask(() -> admin.schedule(KEPT, new ScheduleRequest(Optional.empty(), Optional.empty())));
     }
 
     private boolean exists(String volume) {

@@ -170,7 +170,8 @@ final class BackedUpVolume {
                         List.of(volume),
                         STORE,
                         List.of(new BackupRule(periodMs, periodMs, false)),
-                        false);
+                        false,
+                        Optional.empty());
         return orders.ask("backup schedule", () -> api.schedule(request)).get(0).id();
     }
 

@@ -209,10 +209,14 @@ public final class Inventory implements AutoCloseable {
 
     private void schedule(long periodMs) throws InterruptedException {
         SnapshotSchedule schedule =
-                new SnapshotSchedule(List.of(new SnapshotSchedule.Rule(periodMs, periodMs)));
+                new SnapshotSchedule(
+                        List.of(new SnapshotSchedule.Rule(periodMs, periodMs)), Optional.empty());
         orders.carryOut(
                 "schedule",
-                again -> admin.schedule(volume, new ScheduleRequest(Optional.of(schedule))));
+                again ->
+                        admin.schedule(
+                                volume,
+                                new ScheduleRequest(Optional.of(schedule), Optional.empty())));
     }
 
     /** Returns once the gateway has attached the clone for the host. */

@@ -1,0 +1,80 @@
+package io.mirach.server.admin.volume;
+
+import io.mirach.admin.ExpiringView;
+import io.mirach.admin.SchedulePreview;
+import io.mirach.config.WrittenTime;
+import io.mirach.model.ClusterImage;
+import io.mirach.model.RetentionGrace;
+import io.mirach.model.Snapshot;
+import io.mirach.model.SnapshotSchedule;
+import io.mirach.model.Volume;
+import io.mirach.server.placement.Upkeep;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** A change of a volume's snapshot schedule. Pure. */
+public record SnapshotRescheduling(
+        Volume volume, Optional<SnapshotSchedule> asked, Optional<Long> graceMs, long nowMs) {
+    /** The schedule to store, with its grace period. */
+    public Optional<SnapshotSchedule> next() {
+        return asked.map(
+                next ->
+                        next.with(
+                                RetentionGrace.of(
+                                        previous().filter(old -> !old.coveredBy(next.rules())),
+                                        nowMs,
+                                        graceMs)));
+    }
+
+    private Stream<RetentionGrace.Previous> previous() {
+        if (Upkeep.lastTakenAtMs(volume).isEmpty()) {
+            return Stream.empty();
+        }
+        Optional<SnapshotSchedule> old = volume.lifecycle().schedule();
+        // While the schedule was off, all its snapshots were retained.
+        var rules = old.map(SnapshotSchedule::rules).orElse(List.of());
+        return Stream.concat(
+                RetentionGrace.previousOf(old.flatMap(SnapshotSchedule::grace)),
+                Stream.of(RetentionGrace.Previous.replaced(rules, nowMs)));
+    }
+
+    public SchedulePreview preview(ClusterImage image) {
+        Optional<SnapshotSchedule> old = volume.lifecycle().schedule();
+        Set<Snapshot> lost = new HashSet<>();
+        asked.ifPresent(
+                next ->
+                        Upkeep.expired(next.with(Optional.empty()), image, volume, nowMs)
+                                .forEach(lost::add));
+        old.ifPresent(
+                present -> Upkeep.expired(present, image, volume, nowMs).forEach(lost::remove));
+        int total = (int) volume.snapshots().stream().filter(Snapshot::visible).count();
+        String options =
+                old.map(
+                                present ->
+                                        present.rules().stream()
+                                                .map(WrittenTime::asOptions)
+                                                .collect(Collectors.joining(" ")))
+                        .orElse("--off");
+        boolean replaces =
+                (old.isPresent() || !lost.isEmpty())
+                        && !old.map(SnapshotSchedule::rules)
+                                .equals(asked.map(SnapshotSchedule::rules));
+        return new SchedulePreview(
+                ExpiringView.of(
+                                volume.name(),
+                                total,
+                                lost.stream().mapToLong(Snapshot::createdAtMs))
+                        .stream()
+                        .toList(),
+                next().flatMap(SnapshotSchedule::grace).map(RetentionGrace::firstEndMs),
+                List.of(),
+                List.of(),
+                replaces
+                        ? List.of("mirach snapshot schedule " + volume.name() + " " + options)
+                        : List.of());
+    }
+}
