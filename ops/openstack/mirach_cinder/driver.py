@@ -6,7 +6,7 @@ from typing import Any, Optional
 
 from cinder import exception, interface, objects
 from cinder.context import RequestContext
-from cinder.volume import configuration, driver
+from cinder.volume import configuration, driver, volume_types
 from oslo_config import cfg
 from oslo_log import log
 from oslo_utils import units
@@ -84,7 +84,7 @@ class MirachDriver(driver.VolumeDriver):  # type: ignore[misc]
         body = {
             "name": volume.name,
             "sizeBytes": volume.size * units.Gi,
-            "labels": {"tags": {**_tags(volume), _SOURCE_TAG: source}},
+            "labels": {"tags": {**_tags(volume), **_type_tags(volume.volume_type_id), _SOURCE_TAG: source}},
             "limits": limits_of(volume.volume_type_id, volume.size),
             # Mirach refuses a clone whose parent lies in another.
             "pool": settle_pool(volume),
@@ -143,7 +143,9 @@ class MirachDriver(driver.VolumeDriver):  # type: ignore[misc]
         if self._api.call("GET", route("volumes", volume.name))["pool"] != pool_of(new_type.id):
             # Cinder copies it, if it may migrate.
             return False, None
-        self._set(volume, {"limits": limits_of(new_type.id, volume.size)})
+        # A tag that an operator has set stays, unless a type names it.
+        labels = {"tags": _type_tags(new_type.id), "untag": list(_type_tags(volume.volume_type_id))}
+        self._set(volume, {"limits": limits_of(new_type.id, volume.size), "labels": labels})
         # Else Cinder records the pool that the scheduler has chosen.
         return True, {"host": volume.host}
 
@@ -270,6 +272,12 @@ def _tags(volume: objects.Volume) -> dict[str, str]:
         "cinder/project": _printable(volume.project_id),
         "cinder/name": _printable(volume.display_name),
     }
+
+
+def _type_tags(volume_type_id: Optional[str]) -> dict[str, str]:
+    """Return the tag by which the type asks for a backup policy, if it does."""
+    specs: dict[str, str] = volume_types.get_volume_type_extra_specs(volume_type_id) if volume_type_id else {}
+    return {"backup": _printable(specs["mirach:backup"])} if "mirach:backup" in specs else {}
 
 
 def _printable(text: Optional[str]) -> str:

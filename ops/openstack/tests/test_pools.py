@@ -61,3 +61,13 @@ def test_no_clone_and_no_retype_crosses_pools(cloud, driver, shown):
     assert driver.retype(cloud.context, source, cloud.type(read_iops_sec="7"), {}, {}) == (False, None)
     assert shown(source)["limits"]["readIops"] == 0
     assert driver.retype(cloud.context, source, fast, {}, {}) == (True, {"host": HOST + "#fast"})
+
+
+def test_the_backup_tag_follows_the_type(cloud, driver, shown):
+    gold = type_with(cloud, **{"mirach:backup": "gold"})
+    source, clone = cloud.volume(volume_type_id=gold.id), cloud.volume_record()
+    driver.create_cloned_volume(clone, source)
+    assert [shown(each)["labels"]["tags"].get("backup") for each in (source, clone)] == ["gold", None]
+    driver.retype(cloud.context, source, cloud.type(), {}, {})
+    driver.retype(cloud.context, clone, gold, {}, {})
+    assert [shown(each)["labels"]["tags"].get("backup") for each in (source, clone)] == [None, "gold"]

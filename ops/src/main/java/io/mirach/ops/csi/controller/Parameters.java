@@ -14,11 +14,14 @@ import java.util.stream.Stream;
 /** What a storage class and the provisioner say of a new volume. */
 record Parameters(IoLimitsChange limits, Map<String, String> tags, String pool) {
     private static final String POOL = "pool";
+    private static final String BACKUP = "backup";
     private static final String OF_KUBERNETES = "csi.storage.k8s.io/";
     private static final List<String> LIMITS =
             List.of("readIops", "writeIops", "readBytesPerSecond", "writeBytesPerSecond");
     private static final Map<String, String> TAGS =
             Map.of(
+                    BACKUP,
+                    BACKUP,
                     OF_KUBERNETES + "pvc/name",
                     "claim",
                     OF_KUBERNETES + "pvc/namespace",
@@ -26,7 +29,7 @@ record Parameters(IoLimitsChange limits, Map<String, String> tags, String pool) 
 
     /** Fails with an IllegalArgumentException. Each limit is named, so a clone inherits none. */
     static Parameters of(Map<String, String> given) {
-        requireKnown(given, Stream.concat(Stream.of(POOL), LIMITS.stream()).toList());
+        requireKnown(given, Stream.concat(Stream.of(POOL, BACKUP), LIMITS.stream()).toList());
         List<Optional<Long>> limits =
                 LIMITS.stream()
                         .map(key -> Optional.of(number(key, given.getOrDefault(key, "0"))))
