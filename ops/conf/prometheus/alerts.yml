@@ -141,7 +141,7 @@ groups:
         expr: max by (job) (mirach_health_problems{code="BACKUP_DAMAGED"}) > 0
         labels: {severity: critical}
         annotations:
-          summary: 'The newest backup of a volume is damaged'
+          summary: 'A backup of a volume is damaged'
           remedy: 'mirach status --detail'
 
       - alert: MirachStandbyBehind

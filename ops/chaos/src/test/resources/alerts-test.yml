@@ -225,7 +225,7 @@ tests:
         eval_time: 10m
         exp_alerts:
           - exp_labels: {severity: critical, job: mirach}
-            exp_annotations: {summary: 'The newest backup of a volume is damaged', remedy: 'mirach status --detail'}
+            exp_annotations: {summary: 'A backup of a volume is damaged', remedy: 'mirach status --detail'}
 
   - interval: 1m
     input_series:

@@ -139,6 +139,7 @@ export type Chain = {
   upkeepProgress?: JobProgress | null;
   problem?: BackupProblem | null;
   upkeepProblem?: BackupProblem | null;
+  damaged?: number[];
   policies: string[];
   grace?: RetentionGrace | null;
   expiring?: Expiring | null;

@@ -55,7 +55,8 @@ export function chainState(chain) {
     (scheduled && chain.successor && "Split brain") ||
     (chain.newest?.damaged && "Damaged") ||
     (problem && "Failing") ||
-    (chain.late && "Late");
+    (chain.late && "Late") ||
+    (!!chain.damaged?.length && `${chain.damaged.length} damaged`);
   const usual = badge(scheduled && chain.newest ? "OK" : "IDLE", chain.backingUp ? "Backing up" : worded(chain.state));
   return withJob(fault ? badge("WARN", fault) : usual, { ...chain, problem });
 }

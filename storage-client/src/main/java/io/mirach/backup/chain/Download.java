@@ -2,6 +2,8 @@ package io.mirach.backup.chain;
 
 import io.mirach.backup.format.Part;
 import io.mirach.backup.format.Sealed;
+import io.mirach.backup.store.Patience;
+import io.mirach.backup.store.StoreFault;
 import io.mirach.client.OpenSnapshot;
 import io.mirach.client.VolumeIo;
 import io.mirach.model.BlockRange;
@@ -15,8 +17,12 @@ import io.mirach.transfer.Difference;
 import io.mirach.transfer.Runs;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Brings a backup into a volume or a file. Fails with BACKUP_DAMAGED if a part or a digest is
@@ -24,12 +30,23 @@ import java.util.Optional;
  * try.
  */
 public final class Download {
+    private static final Logger LOG = LoggerFactory.getLogger(Download.class);
+
     private final StoredChain chain;
     private final Pace pace;
     private final Pace.Share memory;
     private final Meter meter;
+    private final Patience patience;
 
     public Download(StoredChain chain, Pace pace, Meter meter) {
+        this(chain, pace, meter, LOG::warn);
+    }
+
+    /**
+     * @param messages told when it waits for a part that cannot be read
+     */
+    public Download(StoredChain chain, Pace pace, Meter meter, Consumer<String> messages) {
+        this.patience = new Patience(Duration.ofSeconds(30), Duration.ofMinutes(15), messages);
         this.chain = chain;
         this.pace = pace;
         this.memory = pace.share(chain.store);
@@ -201,7 +218,7 @@ public final class Download {
                                             check,
                                             overwrites);
                     pipeline.start(
-                            () -> memory.withPart(work),
+                            () -> chain.noting(PieceId.of(region, piece), () -> patiently(work)),
                             applied -> {
                                 digest.add(applied.change());
                                 progress.advance(applied.dataBytes());
@@ -211,6 +228,7 @@ public final class Download {
             pipeline.afterwards(
                     () -> {
                         if (check && !digest.toString().equals(region.digest())) {
+                            pieces.forEach(each -> chain.damaged.add(PieceId.of(region, each)));
                             throw Sealed.damaged(
                                     chain.names.manifest(backup.id().number()),
                                     "has another digest for region "
@@ -218,6 +236,15 @@ public final class Download {
                                             + " than its pieces give");
                         }
                     });
+        }
+
+        /**
+         * Damage ends a restore, whereas a standby tries again anyway. No memory is held meanwhile.
+         */
+        private Applied patiently(Blocking<Applied> work) {
+            return patience.outlast(
+                    failure -> aboveNumber == 0 && StoreFault.UNREADABLE.caused(failure),
+                    () -> Blocking.call(() -> memory.withPart(work)));
         }
 
         private Applied write(Part part, boolean hash, boolean overwrites)

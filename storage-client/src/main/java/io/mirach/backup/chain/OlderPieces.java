@@ -42,10 +42,13 @@ record OlderPieces(StoredChain chain, Pace.Share memory, Upload.Order order, int
         for (int i = 0; i < piece.parts(); i++) {
             String name = chain.names.part(region, piece, i);
             pipeline.start(
-                    () -> {
-                        chain.store.lock(name, untilMs);
-                        return name;
-                    },
+                    () ->
+                            chain.noting(
+                                    PieceId.of(region, piece),
+                                    () -> {
+                                        chain.store.lock(name, untilMs);
+                                        return name;
+                                    }),
                     locked -> {});
         }
         return new Piece(
@@ -89,7 +92,9 @@ record OlderPieces(StoredChain chain, Pace.Share memory, Upload.Order order, int
 
     private Ranges fetch(Piece piece, int part, Budget.Lease lease) {
         try (lease) {
-            return chain.part(order.backup(), region, piece, part).ranges();
+            return chain.noting(
+                    PieceId.of(region, piece),
+                    () -> chain.part(order.backup(), region, piece, part).ranges());
         }
     }
 

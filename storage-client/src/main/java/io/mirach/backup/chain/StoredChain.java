@@ -16,7 +16,9 @@ import io.mirach.protocol.MirachException;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 
@@ -26,6 +28,9 @@ public final class StoredChain {
     final ObjectStore store;
     final ChainNames names;
     final ChainKey key;
+
+    /** What restores and backups have found through this instance. */
+    final Set<PieceId> damaged = ConcurrentHashMap.newKeySet();
 
     /** Makes no request. */
     public StoredChain(ObjectStore store, UUID id, byte[] key) {
@@ -160,6 +165,19 @@ public final class StoredChain {
                 .equals(manifest);
     }
 
+    /** False if the store holds another backup under that number, which then stays. */
+    public boolean publishFirst(Manifest manifest) {
+        String name = names.manifest(manifest.backup().id().number());
+        byte[] bytes = Sealed.ofJson(key, name, manifest);
+        if (!store.create(name, bytes, bytes.length, manifest.backup().lockedUntilMs())) {
+            if (holdsOther(manifest)) {
+                return false;
+            }
+            publish(manifest);
+        }
+        return true;
+    }
+
     public void publish(Manifest manifest) {
         Backup backup = manifest.backup();
         if (!backup.id().chain().equals(id())) {
@@ -200,6 +218,18 @@ public final class StoredChain {
                                 Sealed.damaged(
                                         name,
                                         "is missing: it was lost, or its backup has expired"));
+    }
+
+    /** Remembers the piece if the request shows that it is damaged. */
+    <T> T noting(PieceId piece, Blocking<T> request) {
+        try {
+            return Blocking.call(request);
+        } catch (MirachException e) {
+            if (e.code() == ErrorCode.BACKUP_DAMAGED) {
+                damaged.add(piece);
+            }
+            throw e;
+        }
     }
 
     /** Of a region, up to the volume's end. */

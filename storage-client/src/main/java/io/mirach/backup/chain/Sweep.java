@@ -3,11 +3,13 @@ package io.mirach.backup.chain;
 import io.mirach.backup.format.ChainNames;
 import io.mirach.model.backup.Piece;
 import io.mirach.model.backup.Region;
+import io.mirach.protocol.MirachException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
@@ -24,13 +26,17 @@ public final class Sweep {
     private Sweep() {}
 
     /**
-     * May be repeated. Fails before it deletes anything if a kept manifest cannot be read.
+     * May be repeated. It spares every part that a damaged or missing manifest may name, and fails
+     * before it deletes anything if a kept one has an unknown format.
      *
      * @param kept must have the backup on which the next one builds
      * @param upToNumber of the newest published backup; newer objects stay
+     * @return the kept backups whose manifests cannot be read
      */
-    public static void run(StoredChain chain, long sweepNumber, List<Long> kept, long upToNumber) {
-        Set<String> unnamed = unnamed(chain, kept, upToNumber);
+    public static Set<Long> run(
+            StoredChain chain, long sweepNumber, List<Long> kept, long upToNumber) {
+        Set<Long> damaged = new TreeSet<>();
+        Set<String> unnamed = unnamed(chain, kept, upToNumber, damaged);
         for (long number : StoredChain.numbers(chain.store, chain.id())) {
             if (number <= upToNumber && !kept.contains(number)) {
                 chain.unpublish(number);
@@ -63,14 +69,17 @@ public final class Sweep {
                     0);
         }
         usedLists.forEach(chain.store::delete);
+        return damaged;
     }
 
-    private static Set<String> unnamed(StoredChain chain, List<Long> kept, long upToNumber) {
+    private static Set<String> unnamed(
+            StoredChain chain, List<Long> kept, long upToNumber, Set<Long> damaged) {
         Set<String> unnamed = new HashSet<>(chain.store.list(chain.names.parts()));
         unnamed.removeIf(name -> ChainNames.numberOf(name).orElse(Long.MAX_VALUE) > upToNumber);
         Map<Integer, List<Piece>> seen = new HashMap<>();
-        for (long number : new TreeSet<>(kept)) {
-            for (Region region : chain.manifest(number).regions()) {
+        TreeSet<Long> numbers = new TreeSet<>(kept);
+        for (long number : numbers) {
+            for (Region region : regions(chain, number, damaged)) {
                 List<Piece> fresh = new ArrayList<>(region.pieces());
                 fresh.removeAll(seen.getOrDefault(region.index(), List.of()));
                 seen.put(region.index(), region.pieces());
@@ -81,6 +90,30 @@ public final class Sweep {
                 }
             }
         }
+        // A backup names pieces of the kept one before it, and pieces that were written since.
+        unnamed.removeIf(
+                name ->
+                        Optional.ofNullable(
+                                        numbers.ceiling(ChainNames.numberOf(name).orElseThrow()))
+                                .filter(damaged::contains)
+                                .isPresent());
         return unnamed;
+    }
+
+    private static List<Region> regions(StoredChain chain, long number, Set<Long> damaged) {
+        try {
+            return chain.manifest(number).regions();
+        } catch (MirachException e) {
+            switch (e.code()) {
+                case BACKUP_DAMAGED, NO_SUCH_BACKUP -> damaged.add(number);
+                case UNSUPPORTED_VERSION ->
+                        throw e.withRemedy(
+                                "upgrade the worker, or remove backup "
+                                        + number
+                                        + " with 'mirach backup rm'");
+                default -> throw e;
+            }
+            return List.of();
+        }
     }
 }

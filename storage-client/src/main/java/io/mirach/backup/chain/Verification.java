@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 
 /** Reads backups to find damage, at the rate of restores. A store that fails is no damage. */
 public final class Verification {
@@ -28,12 +29,6 @@ public final class Verification {
         public Damage {
             backups = Set.copyOf(backups);
             regions = Set.copyOf(regions);
-        }
-    }
-
-    private record PieceId(int region, long number, long attempt) {
-        static PieceId of(Region region, Piece piece) {
-            return new PieceId(region.index(), piece.number(), piece.attempt());
         }
     }
 
@@ -100,30 +95,67 @@ public final class Verification {
      * Reads all manifests and that day's thirtieth of the parts, and sees that the others exist.
      */
     public Damage share(int day, List<Long> kept) {
-        Set<String> present = new HashSet<>(chain.store.list(chain.names.parts()));
-        Progress progress = new Progress(meter);
+        Set<String> present =
+                new HashSet<>(
+                        StoredChain.ifSound(() -> chain.store.list(chain.names.parts()))
+                                .orElse(List.of()));
         return survey(
                 kept,
-                (backup, region, piece) -> {
-                    for (int i = 0; i < piece.parts(); i++) {
-                        int index = i;
-                        String name = chain.names.part(region.index(), piece, index);
-                        if (!present.contains(name)
-                                || Math.floorMod(name.hashCode(), DAYS)
-                                        == Math.floorMod(day, DAYS)) {
-                            Optional<Ranges> ranges =
-                                    read(
-                                            () ->
-                                                    chain.part(backup, region.index(), piece, index)
-                                                            .ranges());
-                            if (ranges.isEmpty()) {
-                                return false;
-                            }
-                            count(ranges.get(), progress);
-                        }
+                reading(
+                        name ->
+                                !present.contains(name)
+                                        || Math.floorMod(name.hashCode(), DAYS)
+                                                == Math.floorMod(day, DAYS)));
+    }
+
+    /**
+     * Those of the suspects whose parts can all be read.
+     *
+     * @param sound a backup that has just been read, whose pieces are not read again
+     */
+    public List<Long> readable(List<Long> suspects, long sound) {
+        Set<PieceId> known = new HashSet<>();
+        for (Region region : chain.manifest(sound).regions()) {
+            region.pieces().forEach(piece -> known.add(PieceId.of(region, piece)));
+        }
+        Check all = reading(name -> true);
+        Damage left =
+                survey(
+                        suspects,
+                        (backup, region, piece) ->
+                                known.contains(PieceId.of(region, piece))
+                                        || all.isSound(backup, region, piece));
+        return suspects.stream().filter(number -> !left.backups().contains(number)).toList();
+    }
+
+    /**
+     * What depends on the pieces that a restore or backup has found damaged. Reads only manifests.
+     */
+    public Damage encountered() {
+        return chain.damaged.isEmpty()
+                ? Damage.NONE
+                : survey(
+                        StoredChain.numbers(chain.store, chain.id()),
+                        (backup, region, piece) ->
+                                !chain.damaged.contains(PieceId.of(region, piece)));
+    }
+
+    private Check reading(Predicate<String> parts) {
+        Progress progress = new Progress(meter);
+        return (backup, region, piece) -> {
+            for (int i = 0; i < piece.parts(); i++) {
+                int index = i;
+                if (parts.test(chain.names.part(region.index(), piece, index))) {
+                    Optional<Ranges> ranges =
+                            read(() -> chain.part(backup, region.index(), piece, index).ranges());
+                    if (ranges.isEmpty()) {
+                        return false;
                     }
-                    return true;
-                });
+                    count(ranges.get(), progress);
+                }
+            }
+            return true;
+        };
     }
 
     private <T> Optional<T> read(Blocking<T> part) {

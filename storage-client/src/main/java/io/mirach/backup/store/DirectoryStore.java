@@ -70,8 +70,17 @@ public final class DirectoryStore implements ObjectStore {
 
     @Override
     public void put(String name, byte[] bytes, int lengthBytes, long lockedUntilMs) {
+        save(name, bytes, lengthBytes, true);
+    }
+
+    @Override
+    public boolean create(String name, byte[] bytes, int lengthBytes, long lockedUntilMs) {
+        return save(name, bytes, lengthBytes, false);
+    }
+
+    private boolean save(String name, byte[] bytes, int lengthBytes, boolean replace) {
         Path file = fileOf(name);
-        call(
+        return call(
                 "write " + name,
                 () -> {
                     Path drafts = root.resolve(DRAFTS);
@@ -80,7 +89,12 @@ public final class DirectoryStore implements ObjectStore {
                     Path draft = drafts.resolve(UUID.randomUUID().toString());
                     try {
                         write(draft, bytes, lengthBytes);
-                        place(draft, file);
+                        place(draft, file, replace);
+                    } catch (FileAlreadyExistsException there) {
+                        if (replace) {
+                            throw there;
+                        }
+                        return false;
                     } finally {
                         Files.deleteIfExists(draft);
                     }
@@ -88,7 +102,7 @@ public final class DirectoryStore implements ObjectStore {
                     for (Path entry = file; !entry.equals(root); entry = above(entry)) {
                         sync(above(entry));
                     }
-                    return file;
+                    return true;
                 });
     }
 
@@ -108,17 +122,32 @@ public final class DirectoryStore implements ObjectStore {
         }
     }
 
-    private void place(Path draft, Path file) throws IOException {
+    private void place(Path draft, Path file, boolean replace) throws IOException {
         for (int tries = 1; ; tries++) {
             try {
                 makeFoldersAbove(file);
-                Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
+                if (replace) {
+                    Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
+                } else {
+                    link(draft, file);
+                }
                 return;
             } catch (NoSuchFileException emptyFolderWasDeleted) {
                 if (tries == 10) {
                     throw emptyFolderWasDeleted;
                 }
             }
+        }
+    }
+
+    private static void link(Path draft, Path file) throws IOException {
+        try {
+            Files.createLink(file, draft);
+        } catch (FileSystemException existsOrHasNoLinks) {
+            if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+                throw new FileAlreadyExistsException(file.toString());
+            }
+            Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
         }
     }
 

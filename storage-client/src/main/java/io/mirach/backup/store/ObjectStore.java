@@ -23,6 +23,15 @@ public interface ObjectStore extends AutoCloseable {
     void put(String name, byte[] bytes, int lengthBytes, long lockedUntilMs);
 
     /**
+     * The same, but returns false if the name exists. A store that cannot check this atomically may
+     * replace the object.
+     */
+    default boolean create(String name, byte[] bytes, int lengthBytes, long lockedUntilMs) {
+        put(name, bytes, lengthBytes, lockedUntilMs);
+        return true;
+    }
+
+    /**
      * Empty if there is no such object. If it is hidden, or the reader refuses it with
      * BACKUP_DAMAGED, older versions are tried; if none is sound, that refusal is thrown. The
      * reader owns the array, and may change it.

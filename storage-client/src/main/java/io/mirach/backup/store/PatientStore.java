@@ -62,6 +62,11 @@ public final class PatientStore implements ObjectStore {
     }
 
     @Override
+    public boolean create(String name, byte[] bytes, int lengthBytes, long lockedUntilMs) {
+        return call(() -> store.create(name, bytes, lengthBytes, lockedUntilMs));
+    }
+
+    @Override
     public <T> Optional<T> get(String name, Function<byte[], T> reader) {
         return call(() -> store.get(name, reader));
     }

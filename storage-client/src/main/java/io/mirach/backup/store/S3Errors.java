@@ -128,4 +128,14 @@ final class S3Errors {
     static String codeOf(S3Exception answer) {
         return Objects.requireNonNullElse(answer.awsErrorDetails().errorCode(), "");
     }
+
+    /** 0 if the server gave no answer. */
+    static int statusOf(@Nullable Throwable failure) {
+        if (failure == null) {
+            return 0;
+        }
+        return failure instanceof S3Exception answer
+                ? answer.statusCode()
+                : statusOf(failure.getCause());
+    }
 }

@@ -56,6 +56,7 @@ public final class S3Store implements ObjectStore {
     private final S3Client s3;
     private final Deadline deadline = new Deadline(S3Connection.LIMIT);
     private volatile boolean lacksVersions;
+    private volatile boolean lacksConditions;
 
     /** See {@link S3Connection#open}. */
     public S3Store(
@@ -72,10 +73,41 @@ public final class S3Store implements ObjectStore {
 
     @Override
     public void put(String name, byte[] bytes, int lengthBytes, long lockedUntilMs) {
+        write(name, bytes, lengthBytes, lockedUntilMs, null);
+    }
+
+    @Override
+    public boolean create(String name, byte[] bytes, int lengthBytes, long lockedUntilMs) {
+        if (!lacksConditions) {
+            try {
+                write(name, bytes, lengthBytes, lockedUntilMs, "*");
+                return true;
+            } catch (MirachException failure) {
+                int status = S3Errors.statusOf(failure);
+                if (status == 412) {
+                    return false;
+                }
+                if (status != 400 && status != 501) {
+                    throw failure;
+                }
+            }
+        }
+        put(name, bytes, lengthBytes, lockedUntilMs);
+        lacksConditions = true;
+        return true;
+    }
+
+    private void write(
+            String name,
+            byte[] bytes,
+            int lengthBytes,
+            long lockedUntilMs,
+            @Nullable String ifNoneMatch) {
         PutObjectRequest.Builder request =
                 PutObjectRequest.builder()
                         .bucket(bucket)
                         .key(keyOf(name))
+                        .ifNoneMatch(ifNoneMatch)
                         .contentMD5(md5(bytes, lengthBytes));
         if (lockedUntilMs > System.currentTimeMillis()) {
             request.objectLockMode(ObjectLockMode.COMPLIANCE)

@@ -68,6 +68,7 @@ final class BackingUp {
             if (!job.complete()) {
                 upload(chain, source, previous, changed);
                 running.closeSnapshots();
+                new DamageReports(shop, running).ofBackup(chain);
                 shop.lockKeys(chain, source.backup().lockedUntilMs());
             }
             all.add(new PackedManifest(chain, Manifest.after(previous, source.backup(), changed)));
@@ -75,10 +76,10 @@ final class BackingUp {
         running.log(new JobStep.Complete(job.schedule(), job.attempt()));
         for (PackedManifest each : all) {
             Manifest manifest = each.unpack();
-            if (job.complete() && each.chain().holdsOther(manifest)) {
+            if ((job.complete() && each.chain().holdsOther(manifest))
+                    || !each.chain().publishFirst(manifest)) {
                 throw unknown.differs(each.backup().id());
             }
-            each.chain().publish(manifest);
         }
         running.log(
                 new JobStep.Published(

@@ -38,7 +38,12 @@ final class Chores {
                 return new JobStep.Wrapped(job.chain(), next);
             }
             case UNPUBLISH -> job.backups().forEach(chain::unpublish);
-            case SWEEP -> Sweep.run(chain, job.number(), job.backups(), job.settled());
+            case SWEEP ->
+                    new DamageReports(shop, running)
+                            .mark(
+                                    job.chain(),
+                                    Sweep.run(chain, job.number(), job.backups(), job.settled()),
+                                    Set.of());
             default -> {
                 // Backups never read it, and a restore cannot do without.
                 putKey(keys, chain, key, job);
@@ -48,6 +53,9 @@ final class Chores {
                                 ? verification.whole(job.number(), job.backups())
                                 : verification.share((int) job.number(), job.backups());
                 shop.checked(job.store());
+                if (damage.backups().isEmpty()) {
+                    new DamageReports(shop, running).afterSound(verification, job);
+                }
                 return done(job, job.number(), damage.backups(), damage.regions());
             }
         }

@@ -72,6 +72,7 @@ final class Following {
             if (isFinal(e)) {
                 shop.checked(job.store());
                 if (!job.standby()) {
+                    chains.values().forEach(new DamageReports(shop, running)::ofRestore);
                     running.log(new JobStep.Unrestorable(job.follower(), attempt, Problems.of(e)));
                 }
             }

@@ -247,7 +247,8 @@ final class BackupListCommand extends ReadCommand<BackupListCommand.Shown> {
         if (chain.newest().filter(BackupView::damaged).isPresent()) {
             return "DAMAGED";
         }
-        return chain.late() ? "LATE" : chain.state().name();
+        return (chain.late() ? "LATE" : chain.state().name())
+                + (chain.damaged().isEmpty() ? "" : "," + chain.damaged().size() + "_DAMAGED");
     }
 
     private static void printBackups(List<Listed> rows, PrintWriter out) {

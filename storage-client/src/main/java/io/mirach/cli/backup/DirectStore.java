@@ -27,12 +27,7 @@ public record DirectStore(ObjectStore objects, KeyWrapper keys) implements AutoC
                         keyFolder.map(Path::toAbsolutePath),
                         MirachCommand.contextOf(spec).environment());
         KeyWrapper keys = settings.keys();
-        PrintWriter err = spec.commandLine().getErr();
-        Consumer<String> warn =
-                message -> {
-                    err.println("warning: " + message);
-                    err.flush();
-                };
+        Consumer<String> warn = warnings(spec.commandLine().getErr());
         ObjectStore objects =
                 settings.openDirectly(
                         address.contains("://")
@@ -46,6 +41,13 @@ public record DirectStore(ObjectStore objects, KeyWrapper keys) implements AutoC
             throw e;
         }
         return new DirectStore(objects, keys);
+    }
+
+    static Consumer<String> warnings(PrintWriter err) {
+        return message -> {
+            err.println("warning: " + message);
+            err.flush();
+        };
     }
 
     Catalog catalog() {

@@ -53,7 +53,8 @@ final class FileRestore {
                     try (DraftFile draft = DraftFile.create(file, replace, err);
                             Pace pace = new Pace(0, 0)) {
                         end.leaves(draft.leftBehind());
-                        new Download(chain, pace, this::at).write(manifest, draft.channel());
+                        new Download(chain, pace, this::at, DirectStore.warnings(err))
+                                .write(manifest, draft.channel());
                         return draft.finish(backup.volume().sizeBytes());
                     } catch (IOException e) {
                         throw WriteFailure.of(file, e);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.backup.format.Sealed;
 import io.mirach.backup.key.KeyFiles;
+import io.mirach.backup.store.DirectoryStore;
 import io.mirach.client.OpenSnapshot;
 import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.Manifest;
@@ -65,6 +66,7 @@ class DamagedChainTest {
         assertThat(assertFails(ErrorCode.BACKUP_DAMAGED, () -> source.assertRestores(3)))
                 .contains(part);
         Verification.Damage damage = new Verification.Damage(Set.of(2L, 3L), Set.of(1));
+        assertThat(source.verification().encountered()).isEqualTo(damage);
         assertThat(source.verification().whole(2, source.numbers())).isEqualTo(damage);
         assertThat(
                         IntStream.range(0, 30)
@@ -92,6 +94,55 @@ class DamagedChainTest {
                 .contains("digest");
         assertThat(source.verification().whole(3, List.of(3L)))
                 .isEqualTo(new Verification.Damage(Set.of(3L), Set.of(1)));
+    }
+
+    @Test
+    void aBackupReplacesAPartThatItCannotTakeInAndKnowsWhatIsLost() {
+        source.write(64, 64);
+        source.rewrite.add(1);
+        Manifest last = source.backUp();
+        while (last.regions().get(1).pieces().size() < Region.MAX_PIECES) {
+            last = source.write(66, 1).backUp();
+        }
+        store.objects.remove(source.parts(last).get(Region.MAX_PIECES));
+        source.assertRestores(source.write(67, 1).backUp().backup().id().number());
+        assertThat(source.verification().encountered())
+                .isEqualTo(new Verification.Damage(Set.of(last.backup().id().number()), Set.of()));
+    }
+
+    @Test
+    void onlyBackupsWhosePartsAreAllSoundLoseTheirMark() {
+        store.objects.remove(source.parts(third).get(3));
+        assertThat(source.verification().readable(List.of(2L, 3L), 1)).containsExactly(2L);
+    }
+
+    @Test
+    void aSweepSparesWhatAnUnreadableManifestMayNameAndDeletesTheRest() {
+        source.rewrite.add(1);
+        String garbage = source.parts(source.backUp()).get(1);
+        source.rewrite.add(1);
+        source.backUp();
+        String name = source.chain.names.manifest(3);
+        byte[] manifest = store.objects.put(name, new byte[1]);
+        for (long sweep = 1; sweep <= 2; sweep++) {
+            assertThat(Sweep.run(source.chain, sweep, List.of(1L, 3L, 5L), 5)).containsExactly(3L);
+        }
+        assertThat(store.objects).doesNotContainKey(garbage);
+        store.objects.put(name, manifest);
+        source.assertRestores(3);
+    }
+
+    @Test
+    void aManifestIsNotPublishedOverAnother(@TempDir Path folder) {
+        StoredChain chain =
+                new StoredChain(new DirectoryStore(folder), source.chain.id(), source.key);
+        assertThat(chain.publishFirst(third)).isTrue();
+        assertThat(chain.publishFirst(third)).isTrue();
+        assertThat(
+                        chain.publishFirst(
+                                Manifest.after(Optional.of(second), third.backup(), List.of())))
+                .isFalse();
+        assertThat(chain.manifest(3)).isEqualTo(third);
     }
 
     @Test

@@ -198,6 +198,20 @@ class S3StoreTest {
     }
 
     @Test
+    void aServerWithoutConditionalWritesGetsAPlainOne() {
+        answers = request -> error(412, "PreconditionFailed");
+        assertThat(store.create("a", new byte[1], 1, 0)).isFalse();
+        AtomicInteger requests = new AtomicInteger();
+        answers =
+                request ->
+                        requests.incrementAndGet() == 1
+                                ? error(501, "NotImplemented")
+                                : new Answer(200, "", 0);
+        assertThat(store.create("a", new byte[1], 1, 0)).isTrue();
+        assertThat(requests).hasValue(2);
+    }
+
+    @Test
     void aListThatRepeatsItselfFails() {
         answers = request -> list(true, "<NextKeyMarker>a/1</NextKeyMarker>");
         fails(ErrorCode.STORE_FAILED, "does not end", () -> store.list("a"));

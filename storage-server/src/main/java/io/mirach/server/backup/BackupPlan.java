@@ -439,6 +439,7 @@ public record BackupPlan(
                         : chain.kept().stream().map(Chain.Kept::number).toList(),
                 chain.lastNumber() - (running ? 1 : 0),
                 chain.kept().stream().mapToLong(Chain.Kept::lockedUntilMs).max().orElse(0),
-                sampleFor(chain));
+                sampleFor(chain),
+                chain.damaged());
     }
 }

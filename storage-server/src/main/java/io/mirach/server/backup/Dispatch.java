@@ -4,6 +4,7 @@ import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.admin.backup.work.JobId;
 import io.mirach.admin.backup.work.JobReport;
 import io.mirach.admin.backup.work.JobStep;
+import io.mirach.admin.backup.work.Problems;
 import io.mirach.admin.backup.work.WorkRequest;
 import io.mirach.admin.backup.work.WorkView;
 import io.mirach.model.ClusterImage;
@@ -202,6 +203,21 @@ public final class Dispatch {
                             report.problem(),
                             report.answer().orElse(""));
             return CompletableFuture.completedFuture(report);
+        }
+        Optional<JobStep.Abandoned> restart =
+                InheritedDamage.instead(meta.state().backups(), report.step().get());
+        if (restart.isPresent()) {
+            return report(
+                            new JobReport(
+                                    report.worker(),
+                                    report.job(),
+                                    Optional.of(restart.get()),
+                                    Optional.empty(),
+                                    Optional.empty()))
+                    .thenRun(
+                            () -> {
+                                throw Problems.thrown(restart.get().problem());
+                            });
         }
         JobStep told = report.step().get();
         if (told instanceof JobStep.Unrestorable failure) {

@@ -10,4 +10,7 @@ import java.util.List;
  * @param standbys what each volume of a standby holds
  */
 public record BackupAges(
-        int volumesWithoutBackups, List<BackupAge> backups, List<BackupAge> standbys) {}
+        int volumesWithoutBackups,
+        List<BackupAge> backups,
+        List<BackupAge> standbys,
+        int damagedBackups) {}

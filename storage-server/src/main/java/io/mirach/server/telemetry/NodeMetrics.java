@@ -244,6 +244,10 @@ public final class NodeMetrics implements AutoCloseable {
                 "mirach_volumes_without_backups",
                 "Volumes that have no schedule of backups, or no backup yet.",
                 backups.volumesWithoutBackups());
+        look.add(
+                "mirach_backups_damaged",
+                "Kept backups that cannot be restored.",
+                backups.damagedBackups());
         add(
                 look,
                 "mirach_backup_age_seconds",

@@ -18,12 +18,14 @@ import io.mirach.model.backup.Region;
 import io.mirach.model.backup.WrappedChainKey;
 import io.mirach.model.backup.WrappedKey;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.server.backup.InheritedDamage;
 import io.mirach.server.metadata.backup.BackupChange;
 import io.mirach.server.metadata.backup.Chain;
 import io.mirach.server.metadata.backup.Retention;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -141,6 +143,23 @@ class BackupChangesTest {
         assertThat(site.chain(db).kept())
                 .extracting(Chain.Kept::damaged)
                 .containsExactly(true, true, false);
+    }
+
+    @Test
+    void aBackupThatWouldInheritDamageStartsAgain() {
+        site.backUp(schedule);
+        JobStep complete = new JobStep.Complete(schedule, site.begin(schedule));
+        assertThat(InheritedDamage.instead(site.backups(), complete)).isEmpty();
+        site.report(JobStep.ChoreDone.damage(site.chain(db).id(), Set.of(1L), Set.of(0))).orThrow();
+        site.report(InheritedDamage.instead(site.backups(), complete).orElseThrow()).orThrow();
+        site.settle();
+
+        long attempt = site.begin(schedule);
+        assertThat(InheritedDamage.instead(site.backups(), new JobStep.Complete(schedule, attempt)))
+                .isEmpty();
+        site.publish(schedule, attempt, Optional.empty());
+        assertThat(kept(db)).containsExactly(1L, 3L);
+        assertThat(site.chain(db).damaged()).containsExactly(1L);
     }
 
     @Test

@@ -82,6 +82,10 @@ class S3StoreIT {
             assertThat(found)
                     .isEqualTo(new BackupStore("s", "there", found.id(), true, locks))
                     .isEqualTo(StoreIdentity.probe(store, "s", "there"));
+            assertThat(store.create("once", new byte[1], 1, 0)).isTrue();
+            assertThat(store.create("once", new byte[2], 2, 0)).isFalse();
+            assertThat(store.get("once", bytes -> bytes.length)).contains(1);
+            store.delete("once");
             byte[] large = new byte[ObjectStore.MAX_BYTES + 1];
             new Random(1).nextBytes(large);
             store.put("a/data/1", large, ObjectStore.MAX_BYTES, 0);

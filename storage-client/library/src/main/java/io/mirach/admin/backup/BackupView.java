@@ -10,7 +10,7 @@ import io.mirach.model.backup.Manifest;
  * @param addedBytes what it added to the store
  * @param lockedUntilMs since 1970; 0 if it was never locked
  * @param verifiedAtMs when it was last read whole; 0 for never
- * @param damaged whether a verification found that it cannot be restored
+ * @param damaged whether it was found that it cannot be restored
  */
 public record BackupView(
         long number,

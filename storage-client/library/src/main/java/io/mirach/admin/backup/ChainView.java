@@ -29,6 +29,7 @@ import java.util.UUID;
  * @param policies that its rules come from; none if the schedule is the volume's own
  * @param grace after a change of retention
  * @param expiring the backups that only the grace period retains
+ * @param damaged the numbers of the backups that cannot be restored
  */
 public record ChainView(
         UUID id,
@@ -54,8 +55,13 @@ public record ChainView(
         Optional<Problem> upkeepProblem,
         List<String> policies,
         Optional<RetentionGrace> grace,
-        Optional<ExpiringView> expiring) {
+        Optional<ExpiringView> expiring,
+        List<Long> damaged) {
     public ChainView {
+        // Older clusters tell only of the newest.
+        if (damaged == null || damaged.isEmpty()) {
+            damaged = newest.filter(BackupView::damaged).map(BackupView::number).stream().toList();
+        }
         policies = Objects.requireNonNullElse(policies, List.of());
     }
 
@@ -117,6 +123,7 @@ public record ChainView(
                 upkeepProblem,
                 List.of(),
                 Optional.empty(),
-                Optional.empty());
+                Optional.empty(),
+                List.of());
     }
 }

@@ -225,7 +225,8 @@ public final class BackupReports {
                 schedule.map(Schedule::policies).orElse(List.of()),
                 grace,
                 grace.flatMap(
-                        any -> new ScheduleComparison(backups, backups, nowMs).expiring(chain)));
+                        any -> new ScheduleComparison(backups, backups, nowMs).expiring(chain)),
+                chain.damaged());
     }
 
     private boolean isLate(long takenAtMs, List<BackupRule> rules) {

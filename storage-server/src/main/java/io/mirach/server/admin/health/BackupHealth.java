@@ -17,6 +17,7 @@ import io.mirach.server.admin.backup.BackupReports;
 import io.mirach.server.telemetry.BackupAges;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -147,7 +148,8 @@ public record BackupHealth(
         return new BackupAges(
                 summary.withoutBackups(),
                 backupAges().toList(),
-                standbys.stream().flatMap(this::agesOf).toList());
+                standbys.stream().flatMap(this::agesOf).toList(),
+                chains.stream().mapToInt(chain -> chain.damaged().size()).sum());
     }
 
     private Optional<BackupAge> ageOf(ChainView chain) {
@@ -301,11 +303,29 @@ public record BackupHealth(
     }
 
     private static boolean isDamaged(ChainView chain) {
-        return chain.state() != ChainView.State.REMOVING
-                && chain.newest().filter(BackupView::damaged).isPresent();
+        return chain.state() != ChainView.State.REMOVING && !chain.damaged().isEmpty();
     }
 
     private static Finding damaged(ChainView chain) {
+        if (chain.newest().filter(BackupView::damaged).isEmpty()) {
+            String last =
+                    chain.store()
+                            + "/"
+                            + chain.id()
+                            + " --number "
+                            + Collections.max(chain.damaged());
+            return new Finding(
+                    "%s of the %s backups of %s in store %s cannot be restored; the newest is not affected"
+                            .formatted(
+                                    chain.damaged().size(),
+                                    chain.backups(),
+                                    chain.volume(),
+                                    chain.store()),
+                    "after repairing the store: mirach backup verify "
+                            + last
+                            + "; otherwise let them expire, or remove each: mirach backup rm "
+                            + last);
+        }
         return new Finding(
                 "the newest backup of "
                         + chain.volume()

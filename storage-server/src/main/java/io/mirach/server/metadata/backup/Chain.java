@@ -145,6 +145,11 @@ public record Chain(
                 never);
     }
 
+    /** The numbers of the kept backups that are marked as damaged, ascending. */
+    public List<Long> damaged() {
+        return kept.stream().filter(Kept::damaged).map(Kept::number).toList();
+    }
+
     public Optional<Kept> newest() {
         return kept.isEmpty() ? Optional.empty() : Optional.of(kept.get(kept.size() - 1));
     }

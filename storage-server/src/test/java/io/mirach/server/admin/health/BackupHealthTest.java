@@ -2,6 +2,7 @@ package io.mirach.server.admin.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.mirach.admin.StatusView.BackupAge;
 import io.mirach.admin.StatusView.Reason;
 import io.mirach.admin.backup.BackupPolicyView;
@@ -16,6 +17,7 @@ import io.mirach.model.backup.BackupId;
 import io.mirach.model.backup.BackupPolicy;
 import io.mirach.model.backup.BackupRule;
 import io.mirach.model.backup.Problem;
+import io.mirach.protocol.Json;
 import io.mirach.server.telemetry.NodeMetrics;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -204,6 +206,17 @@ class BackupHealthTest {
         List<Reason> reasons = health().reasons();
         assertThat(reasons.get(0).detail()).endsWith("(and 9999 more)");
         assertThat(reasons.toString()).hasSizeLessThan(16_000);
+    }
+
+    @Test
+    void damageIsReportedWhileAnOlderBackupHasIt() {
+        chain("db", "paris", State.SCHEDULED, 0);
+        ObjectNode view = Json.mapper().valueToTree(chains.remove(0));
+        view.put("backups", 3).putArray("damaged").add(1).add(2);
+        chains.add(Json.mapper().convertValue(view, ChainView.class));
+        assertThat(codes()).containsExactly("BACKUP_DAMAGED");
+        assertThat(health().reasons().get(0).detail()).startsWith("2 of the 3 backups of db");
+        assertThat(health().ages().damagedBackups()).isEqualTo(2);
     }
 
     @Test

@@ -141,6 +141,7 @@ public sealed interface BackupJob {
      * @param settled up to this number, no backup is under way
      * @param lockedUntilMs the latest lock of the kept backups
      * @param sample of the key version to wrap with
+     * @param damaged the kept backups that are marked so
      */
     record Upkeep(
             BackupStore store,
@@ -151,8 +152,13 @@ public sealed interface BackupJob {
             List<Long> backups,
             long settled,
             long lockedUntilMs,
-            Optional<WrappedKey> sample)
+            Optional<WrappedKey> sample,
+            List<Long> damaged)
             implements BackupJob {
+        public Upkeep {
+            damaged = Objects.requireNonNullElse(damaged, List.of());
+        }
+
         public Upkeep(
                 BackupStore store,
                 UUID chain,
@@ -171,7 +177,8 @@ public sealed interface BackupJob {
                     backups,
                     settled,
                     lockedUntilMs,
-                    Optional.empty());
+                    Optional.empty(),
+                    List.of());
         }
     }
 

@@ -12,6 +12,7 @@ import io.mirach.model.backup.Successor;
 import io.mirach.model.backup.WrappedChainKey;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 
 /**
@@ -104,7 +105,21 @@ public sealed interface JobStep {
             List<Long> backups,
             List<Integer> regions,
             long settled)
-            implements JobStep {}
+            implements JobStep {
+        /**
+         * Damage that other work has found. Every release applies it as the verification of a
+         * backup 0, which does not exist.
+         */
+        public static ChoreDone damage(UUID chain, Set<Long> backups, Set<Integer> regions) {
+            return new ChoreDone(
+                    chain,
+                    BackupJob.Chore.VERIFY,
+                    0,
+                    backups.stream().sorted().toList(),
+                    regions.stream().sorted().toList(),
+                    backups.stream().reduce(0L, Math::max));
+        }
+    }
 
     /**
      * Begins the next attempt: the volumes grow to these sizes, and only this owner may attach
