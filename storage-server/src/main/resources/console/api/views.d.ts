@@ -139,10 +139,10 @@ export type Chain = {
   upkeepProgress?: JobProgress | null;
   problem?: BackupProblem | null;
   upkeepProblem?: BackupProblem | null;
-  damaged?: number[];
   policies: string[];
   grace?: RetentionGrace | null;
   expiring?: Expiring | null;
+  damaged: number[];
 };
 export type ChainState = "SCHEDULED" | "DEMOTED" | "ENDED" | "REMOVING";
 export type Cluster = {

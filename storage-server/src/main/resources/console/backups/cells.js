@@ -56,7 +56,7 @@ export function chainState(chain) {
     (chain.newest?.damaged && "Damaged") ||
     (problem && "Failing") ||
     (chain.late && "Late") ||
-    (!!chain.damaged?.length && `${chain.damaged.length} damaged`);
+    (chain.damaged?.length > 0 && `${chain.damaged.length} damaged`);
   const usual = badge(scheduled && chain.newest ? "OK" : "IDLE", chain.backingUp ? "Backing up" : worded(chain.state));
   return withJob(fault ? badge("WARN", fault) : usual, { ...chain, problem });
 }
