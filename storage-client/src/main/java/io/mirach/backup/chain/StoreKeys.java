@@ -4,6 +4,7 @@ import io.mirach.admin.backup.StoredKeyView;
 import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.admin.backup.work.KeySurvey;
 import io.mirach.admin.backup.work.Problems;
+import io.mirach.backup.key.KeyVersion;
 import io.mirach.backup.key.KeyWrapper;
 import io.mirach.backup.store.ObjectStore;
 import io.mirach.model.backup.Backup;
@@ -143,7 +144,11 @@ public final class StoreKeys {
                 wrapper.unwrap(sample);
                 sampleVersion = Optional.of(wrapper.versionOf(sample).id());
             } catch (MirachException e) {
-                note("a worker cannot use the cluster's version: ", e);
+                note(
+                        "a worker cannot use the cluster's version: ",
+                        e.code() == ErrorCode.NO_SUCH_KEY
+                                ? e.withRemedy(KeyVersion.remedyIfLacking(sample.key()))
+                                : e);
             }
         }
 

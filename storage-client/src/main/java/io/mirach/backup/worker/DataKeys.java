@@ -1,6 +1,7 @@
 package io.mirach.backup.worker;
 
 import io.mirach.backup.chain.ChainKeys;
+import io.mirach.backup.key.KeyVersion;
 import io.mirach.backup.key.KeyWrapper;
 import io.mirach.backup.store.ObjectStore;
 import io.mirach.model.backup.ChainTerms;
@@ -51,9 +52,7 @@ record DataKeys(ObjectStore store, KeyWrapper wrapper) {
                     : wrapper.wrap(key, plain);
         } catch (MirachException e) {
             throw e.code() == ErrorCode.NO_SUCH_KEY
-                    ? e.withRemedy(
-                            "give every worker the checked version of the key; if that was retired: mirach key check "
-                                    + key)
+                    ? e.withRemedy(KeyVersion.remedyIfLacking(key))
                     : e;
         }
     }

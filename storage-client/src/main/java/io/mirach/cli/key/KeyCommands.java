@@ -247,9 +247,14 @@ final class KeyCommands {
                             KeyOptions.keyName(key), new KeyCheckRequest("THE SAMPLE, UNWRAPPED")));
         }
 
-        /** Whether Vault or another site has rotated the key, or it came with a promotion. */
+        /**
+         * Whether Vault or another site has rotated the key, or it came with a promotion. A worker
+         * that lacks the sample's version may be outdated, so its newest one is not taken.
+         */
         private static boolean needsSample(KeyView view) {
-            return view.sample().isEmpty() || !view.sampleVersion().equals(view.newestVersion());
+            return view.sample().isEmpty()
+                    || (view.sampleVersion().isPresent()
+                            && !view.sampleVersion().equals(view.newestVersion()));
         }
 
         private KeyCheckRequest unwrapSample(KeyView view) {

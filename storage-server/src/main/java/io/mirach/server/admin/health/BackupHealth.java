@@ -355,10 +355,7 @@ public record BackupHealth(
                                         key.newestVersion().isPresent()
                                                 && why.code().equals(ErrorCode.NO_SUCH_KEY.name()));
         if (lack.isPresent()) {
-            return Stream.of(
-                    new Finding(
-                            keep + lack.get().message(),
-                            "give every worker all versions; see docs/keys.md"));
+            return Stream.of(new Finding(keep + lack.get().message(), lack.get().remedy()));
         }
         return key.state() == KeyView.State.UNCHECKED
                 ? Stream.of(
