@@ -99,8 +99,7 @@ public final class KeyFiles implements KeyHolder {
 
     /** A fingerprint, since a line's number changes when older lines are deleted. */
     private static String idOf(String line) {
-        return Sha256.ofText("mirach key version " + line.toLowerCase(Locale.ROOT))
-                .substring(0, 12);
+        return Sha256.ofText("key-version:" + line.toLowerCase(Locale.ROOT)).substring(0, 12);
     }
 
     private String lineOf(WrappedKey wrapped, List<String> lines) throws GeneralSecurityException {

@@ -122,6 +122,10 @@ final class BackingUp {
         StoredChain chain = new StoredChain(store, id, keys.unwrap(id, key));
         if (source.base().isEmpty()) {
             keys.put(id, key);
+            // Only before the chain's keys are locked, which a worker does once a week.
+            if (source.backup().id().number() == 1) {
+                keys.putNewest(id, key);
+            }
             terms.origin().ifPresent(origin -> Marks.putPromoted(store, origin, id));
         }
         return chain;

@@ -87,4 +87,15 @@ record DataKeys(ObjectStore store, KeyWrapper wrapper) {
             new ChainKeys(store, chain, wrapper).add(key.wrapped(), key.number() == 1, 0);
         }
     }
+
+    /**
+     * Also stores it under the worker's newest version. Another site may have finished that
+     * rotation, and be about to retire the version that is checked here.
+     */
+    void putNewest(UUID chain, WrappedChainKey key) {
+        WrappedKey newest = wrapper.wrap(key.wrapped().key(), unwrap(chain, key));
+        if (!wrapper.versionOf(newest).equals(wrapper.versionOf(usable(chain, key.wrapped())))) {
+            new ChainKeys(store, chain, wrapper).add(newest, false, 0);
+        }
+    }
 }

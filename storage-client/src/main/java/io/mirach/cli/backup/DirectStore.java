@@ -16,12 +16,12 @@ import java.util.function.Consumer;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** A backup store that this process reads itself, with the user's keys and credentials. */
-public record DirectStore(ObjectStore objects, KeyWrapper keys) implements AutoCloseable {
-    public static final String KEYS_HELP =
+record DirectStore(ObjectStore objects, KeyWrapper keys) implements AutoCloseable {
+    static final String KEYS_HELP =
             "The directory of key files, for use without a cluster. S3 credentials come from"
                     + " the AWS_* environment variables, and Vault's from VAULT_*.";
 
-    public static DirectStore open(CommandSpec spec, String address, Optional<Path> keyFolder) {
+    static DirectStore open(CommandSpec spec, String address, Optional<Path> keyFolder) {
         BackupSettings settings =
                 BackupSettings.ofEnvironment(
                         keyFolder.map(Path::toAbsolutePath),

@@ -39,7 +39,6 @@ import picocli.CommandLine.Parameters;
             KeyCommands.Check.class,
             KeyCommands.Rotate.class,
             KeyCommands.Ls.class,
-            KeyUsageCommand.class,
             ErasureCommands.Ls.class,
             ErasureCommands.Certificate.class
         })
@@ -180,7 +179,7 @@ final class KeyCommands {
         }
     }
 
-    static String worded(Problem problem) {
+    private static String worded(Problem problem) {
         return problem.message() + (problem.remedy().isEmpty() ? "" : "; " + problem.remedy());
     }
 

@@ -85,7 +85,7 @@ class DataKeysTest {
     @Test
     void aChainContinuesWhenAnotherSiteHasRetiredItsLoggedVersion() throws IOException {
         byte[] plain = keys.unwrap(CHAIN, first);
-        keys.put(CHAIN, new WrappedChainKey(2, 1, files.wrap(key, plain)));
+        keys.putNewest(CHAIN, first);
         keepLine(1);
         keys.put(CHAIN, first);
         assertThat(keys.unwrap(CHAIN, first)).isEqualTo(plain);

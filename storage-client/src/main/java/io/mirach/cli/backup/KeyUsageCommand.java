@@ -1,4 +1,4 @@
-package io.mirach.cli.key;
+package io.mirach.cli.backup;
 
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
@@ -8,9 +8,6 @@ import io.mirach.admin.backup.StoredKeyView;
 import io.mirach.backup.chain.StoreKeys;
 import io.mirach.cli.ReadCommand;
 import io.mirach.cli.Table;
-import io.mirach.cli.backup.DirectStore;
-import io.mirach.protocol.ErrorCode;
-import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;
@@ -43,7 +40,7 @@ final class KeyUsageCommand extends ReadCommand<List<StoredKeyView>> {
     Optional<Path> keys = Optional.empty();
 
     private boolean isAddress() {
-        return store.contains("/");
+        return Arguments.isAddress(store);
     }
 
     @Override
@@ -51,11 +48,11 @@ final class KeyUsageCommand extends ReadCommand<List<StoredKeyView>> {
         if (isAddress()) {
             return AdminCall.get(BackupPaths.STORES);
         }
-        if (keys.isPresent()) {
-            throw new MirachException(ErrorCode.INVALID_ARGUMENT, "--keys needs a store's address")
-                    .withRemedy("give the address, or omit --keys to use the workers' keys");
-        }
-        return AdminCall.get(BackupPaths.filled(BackupPaths.STORED_KEYS, KeyOptions.name(store)));
+        Arguments.require(
+                keys.isEmpty(),
+                "--keys needs a store's address",
+                "give the address, or omit --keys to use the workers' keys");
+        return AdminCall.get(BackupPaths.filled(BackupPaths.STORED_KEYS, Arguments.name(store)));
     }
 
     @Override
@@ -85,7 +82,7 @@ final class KeyUsageCommand extends ReadCommand<List<StoredKeyView>> {
             String state = "current";
             if (chain.problem().isPresent()) {
                 state = "unknown";
-                notes.add(KeyCommands.worded(chain.problem().get()));
+                notes.add(chain.problem().get().message());
             } else if (chain.behind()) {
                 state = "behind";
                 notes.add("keep version " + version + " of key " + key + ": backups need it");
