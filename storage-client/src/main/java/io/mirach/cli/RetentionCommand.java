@@ -5,6 +5,7 @@ import io.mirach.admin.ExpiringView;
 import io.mirach.admin.SchedulePreview;
 import io.mirach.config.WrittenTime;
 import io.mirach.model.RetentionGrace;
+import io.mirach.model.SnapshotSchedule;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
@@ -166,7 +167,11 @@ public abstract class RetentionCommand extends ChangeCommand {
                                         + (old.rules().isEmpty()
                                                 ? "unlimited"
                                                 : old.rules().stream()
-                                                        .map(WrittenTime::asOptions)
+                                                        .map(RetentionCommand::asOptions)
                                                         .collect(Collectors.joining(" "))));
+    }
+
+    private static String asOptions(SnapshotSchedule.Rule rule) {
+        return WrittenTime.asOptions(rule.everyMs(), rule.keepMs());
     }
 }

@@ -1,6 +1,5 @@
 package io.mirach.config;
 
-import io.mirach.model.SnapshotSchedule;
 import java.time.Duration;
 import java.time.format.DateTimeParseException;
 import java.util.Locale;
@@ -133,7 +132,7 @@ public final class WrittenTime {
     }
 
     /** A retention rule as the command line takes it. */
-    public static String asOptions(SnapshotSchedule.Rule rule) {
-        return "--every " + format(rule.everyMs()) + " --keep " + format(rule.keepMs());
+    public static String asOptions(long everyMs, long keepMs) {
+        return "--every " + format(everyMs) + " --keep " + format(keepMs);
     }
 }

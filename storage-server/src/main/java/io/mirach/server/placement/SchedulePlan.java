@@ -40,6 +40,7 @@ public record SchedulePlan(boolean take, List<Snapshot> delete) {
             take |= beginsPeriod(rule, firsts, nowMs);
             wanted.addAll(retained(rule, firsts, nowMs, expires));
         }
+        int byRules = wanted.size();
         for (var old : RetentionGrace.previousOf(schedule.grace()).toList()) {
             if (!expires || nowMs < old.untilMs()) {
                 List<Snapshot> earlier =
@@ -54,6 +55,8 @@ public record SchedulePlan(boolean take, List<Snapshot> delete) {
                 }
             }
         }
+        // A grace period must leave room for backups, clones and rollbacks.
+        take &= wanted.size() == byRules || wanted.size() < SnapshotSchedule.MAX_SNAPSHOTS;
         return new SchedulePlan(
                 take, oldestFirst.stream().filter(s -> !wanted.contains(s.id())).toList());
     }

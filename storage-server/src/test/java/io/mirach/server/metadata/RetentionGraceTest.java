@@ -97,6 +97,7 @@ class RetentionGraceTest {
         reschedule(DAILY, Optional.empty(), db);
         SchedulePreview preview = reschedule(DAILY, Optional.of(0L), db);
         assertThat(preview.expiring()).hasSize(1);
+        assertThat(preview.undo()).isEmpty();
         assertThat(preview.graceUntilMs()).isEmpty();
         assertThat(leftAfter(0)).isEqualTo(1);
     }

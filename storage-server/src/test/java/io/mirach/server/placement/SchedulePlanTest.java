@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mirach.model.LayerId;
+import io.mirach.model.RetentionGrace;
 import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.SnapshotSchedule.Rule;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -126,5 +129,21 @@ class SchedulePlanTest {
                 .hasMessageContaining("this would keep 8641 snapshots");
         assertThatThrownBy(() -> every(SECOND, DAY)).isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> every(DAY, HOUR)).isInstanceOf(IllegalArgumentException.class);
+    }
+
+    @Test
+    void aGracePeriodDoesNotFillTheVolume() {
+        List<Snapshot> all =
+                IntStream.range(0, SnapshotSchedule.MAX_SNAPSHOTS)
+                        .mapToObj(i -> at(START + i * MINUTE))
+                        .toList();
+        var grace =
+                new RetentionGrace(
+                        List.of(RetentionGrace.Previous.replaced(List.of(), START + DAY)));
+        SnapshotSchedule schedule = every(MINUTE, HOUR).with(Optional.of(grace));
+        assertThat(SchedulePlan.of(schedule, all, START + DAY, true))
+                .isEqualTo(new SchedulePlan(false, List.of()));
+        assertThat(SchedulePlan.of(schedule, all.subList(1, all.size()), START + DAY, true).take())
+                .isTrue();
     }
 }

@@ -50,7 +50,7 @@ public record ScheduleComparison(Backups before, Backups after, long nowMs) {
                             .grace()
                             .flatMap(grace -> grace.at(nowMs))
                             .ifPresent(grace -> graceEndsMs.add(grace.firstEndMs()));
-                } else if (successors(chain).findAny().isEmpty()) {
+                } else if (!old.policies().isEmpty() && successors(chain).findAny().isEmpty()) {
                     unscheduled.add(chain.name());
                 }
             }
@@ -62,7 +62,13 @@ public record ScheduleComparison(Backups before, Backups after, long nowMs) {
             }
             String command =
                     "mirach backup schedule " + String.join(" ", names) + " --to " + old.store();
-            if (old.policies().isEmpty()) {
+            boolean replaced =
+                    successors.stream()
+                            .anyMatch(
+                                    next ->
+                                            !next.rules().equals(old.rules())
+                                                    || next.chains().size() != chains.size());
+            if (old.policies().isEmpty() && replaced) {
                 undo.add(command + optionsOf(old.rules()));
             } else if (successors.stream().anyMatch(next -> next.policies().isEmpty())) {
                 undo.add(command + " --off");
@@ -101,7 +107,7 @@ public record ScheduleComparison(Backups before, Backups after, long nowMs) {
                 .map(
                         rule ->
                                 " "
-                                        + WrittenTime.asOptions(rule.periods())
+                                        + WrittenTime.asOptions(rule.everyMs(), rule.keepMs())
                                         + (rule.lock() ? " --lock" : ""))
                 .collect(Collectors.joining());
     }

@@ -56,7 +56,7 @@ public record SnapshotRescheduling(
                 old.map(
                                 present ->
                                         present.rules().stream()
-                                                .map(WrittenTime::asOptions)
+                                                .map(SnapshotRescheduling::asOptions)
                                                 .collect(Collectors.joining(" ")))
                         .orElse("--off");
         boolean replaces =
@@ -76,5 +76,9 @@ public record SnapshotRescheduling(
                 replaces
                         ? List.of("mirach snapshot schedule " + volume.name() + " " + options)
                         : List.of());
+    }
+
+    private static String asOptions(SnapshotSchedule.Rule rule) {
+        return WrittenTime.asOptions(rule.everyMs(), rule.keepMs());
     }
 }
