@@ -145,6 +145,15 @@ export type Chain = {
   damaged: number[];
 };
 export type ChainState = "SCHEDULED" | "DEMOTED" | "ENDED" | "REMOVING";
+export type Choice = {
+  backup: BackupId;
+  takenAtMs: number;
+  volume: string;
+  identity?: string | null;
+  together: BackupId[];
+  complete: boolean;
+  warnings: string[];
+};
 export type Cluster = {
   metaLeader?: string | null;
   nodes: number;
@@ -557,6 +566,7 @@ export type Restore = {
   state: RestoreState;
   progress?: JobProgress | null;
   problem?: BackupProblem | null;
+  choice?: Choice | null;
 };
 export type RestoreState = "RUNNING" | "DONE" | "FAILED";
 export type RetentionGrace = {
@@ -612,6 +622,7 @@ export type Standby = {
   late: boolean;
   progress?: JobProgress | null;
   problem?: BackupProblem | null;
+  choices: Choice[];
 };
 export type StandbyHeld = {
   number: number;

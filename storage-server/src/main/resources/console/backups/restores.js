@@ -19,4 +19,5 @@ const COLUMNS = [
   { title: "State", cell: restoreState },
   { title: "Store", look: "medium", cell: ({ store }) => store },
   { title: "Backup time", look: "medium", cell: taken },
+  { title: "Backup", look: "medium", cell: ({ backup }) => `${backup.number} of chain ${backup.chain}` },
 ];

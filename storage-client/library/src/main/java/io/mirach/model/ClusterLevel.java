@@ -65,6 +65,9 @@ public record ClusterLevel(int inForce, int required) {
     /** From this level on a reverted cluster continues its backups in new chains. */
     public static final int REVERSIONS = 5;
 
+    /** From this level on backup stores record the identity and names of each chain's volume. */
+    public static final int CHAIN_RECORDS = 5;
+
     /** As programs tell it in their messages. Those of level 0 tell nothing. */
     public static final OptionalInt TOLD = OptionalInt.of(NEWEST);
 

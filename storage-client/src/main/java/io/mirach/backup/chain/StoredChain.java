@@ -112,6 +112,11 @@ public final class StoredChain {
         return numbersIn(store, new ChainNames(id).manifests());
     }
 
+    /** The numbers that must have a manifest, ascending; none if the receipts cannot be listed. */
+    public static List<Long> published(ObjectStore store, UUID id) {
+        return ifSound(() -> numbersIn(store, new ChainNames(id).receipts())).orElse(List.of());
+    }
+
     static List<Long> numbersIn(ObjectStore store, String folder) {
         return store.list(folder).stream()
                 .flatMapToLong(
@@ -126,12 +131,16 @@ public final class StoredChain {
     /** False if locks left something. A backup whose manifest is left can still be restored. */
     public static boolean remove(ObjectStore store, UUID id) {
         ChainNames names = new ChainNames(id);
+        // A receipt is locked as long as its manifest.
+        store.list(names.receipts()).forEach(store::delete);
         for (String folder :
                 List.of(
                         names.manifests(),
+                        names.receipts(),
                         names.garbage(),
                         names.successors(),
                         names.parts(),
+                        names.records(),
                         names.keys())) {
             boolean gone = true;
             for (String name : store.list(folder)) {
@@ -186,14 +195,23 @@ public final class StoredChain {
         putJson(names.manifest(backup.id().number()), manifest, backup.lockedUntilMs());
     }
 
-    /** False if it is locked. */
-    public boolean unpublish(long number) {
-        return store.delete(names.manifest(number));
+    /** Once all manifests of the backup's set are written. */
+    public void putReceipt(Backup backup) {
+        store.put(
+                names.receipt(backup.id().number()), new byte[] {'\n'}, 1, backup.lockedUntilMs());
     }
 
-    /** Locks its wrapped keys and {@code store.json}. */
+    /** False if it is locked. */
+    public boolean unpublish(long number) {
+        return store.delete(names.receipt(number)) && store.delete(names.manifest(number));
+    }
+
+    /** Locks its wrapped keys, its records and {@code store.json}. */
     public void lockKeys(long untilMs) {
         store.list(names.keys()).forEach(name -> store.lock(name, untilMs));
+        ifSound(() -> store.list(names.records()))
+                .orElse(List.of())
+                .forEach(name -> store.lock(name, untilMs));
         store.lock(ChainNames.STORE, untilMs);
     }
 

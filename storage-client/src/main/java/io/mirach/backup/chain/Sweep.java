@@ -37,7 +37,9 @@ public final class Sweep {
             StoredChain chain, long sweepNumber, List<Long> kept, long upToNumber) {
         Set<Long> damaged = new TreeSet<>();
         Set<String> unnamed = unnamed(chain, kept, upToNumber, damaged);
-        for (long number : StoredChain.numbers(chain.store, chain.id())) {
+        Set<Long> numbers = new TreeSet<>(StoredChain.numbers(chain.store, chain.id()));
+        numbers.addAll(StoredChain.published(chain.store, chain.id()));
+        for (long number : numbers) {
             if (number <= upToNumber && !kept.contains(number)) {
                 chain.unpublish(number);
             }

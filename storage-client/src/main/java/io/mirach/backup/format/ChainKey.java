@@ -2,6 +2,7 @@ package io.mirach.backup.format;
 
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
+import java.util.HexFormat;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
@@ -24,5 +25,10 @@ public final class ChainKey {
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("every Java has " + HMAC, e);
         }
+    }
+
+    /** 32 hexadecimal digits that identify a text, and reveal nothing of it without the key. */
+    public String tag(String text) {
+        return HexFormat.of().formatHex(derive(new byte[0], "tag " + text), 0, 16);
     }
 }

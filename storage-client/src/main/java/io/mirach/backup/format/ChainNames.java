@@ -10,6 +10,7 @@ import java.util.regex.Pattern;
 /** Where the objects of a chain lie in their store. */
 public record ChainNames(UUID chain) {
     public static final String STORE = "store.json";
+    public static final String RECORDS = "records";
 
     private static final Pattern NUMBERED =
             Pattern.compile(".*/(0|[1-9][0-9]{0,17})(-[-0-9a-f]+)?");
@@ -28,6 +29,18 @@ public record ChainNames(UUID chain) {
 
     public String manifest(long number) {
         return manifests() + "/" + number;
+    }
+
+    public String receipts() {
+        return chain + "/published";
+    }
+
+    public String receipt(long number) {
+        return receipts() + "/" + number;
+    }
+
+    public String records() {
+        return RECORDS + "/" + chain;
     }
 
     public String parts() {

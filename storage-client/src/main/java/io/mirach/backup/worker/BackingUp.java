@@ -60,6 +60,7 @@ final class BackingUp {
         List<PackedManifest> all = new ArrayList<>();
         for (BackupJob.Source source : job.sources()) {
             StoredChain chain = chain(store, source);
+            source.description().ifPresent(its -> Describing.ensure(shop, job.store(), chain, its));
             Optional<Manifest> previous = source.base().map(base -> previous(chain, base));
             if (!previous.map(Download::digestOf).equals(source.base().map(HeldBackup::digest))) {
                 throw unknown.differs(previous.orElseThrow().backup().id());
@@ -80,6 +81,10 @@ final class BackingUp {
                     || !each.chain().publishFirst(manifest)) {
                 throw unknown.differs(each.backup().id());
             }
+        }
+        // A worker below level 5 would expire a manifest and leave its receipt.
+        if (job.sources().get(0).description().isPresent()) {
+            all.forEach(each -> each.chain().putReceipt(each.backup()));
         }
         running.log(
                 new JobStep.Published(

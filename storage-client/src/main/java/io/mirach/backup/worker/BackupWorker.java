@@ -166,6 +166,8 @@ public final class BackupWorker implements AutoCloseable {
     private Optional<String> run(RunningJob job, BackupJob what) throws InterruptedException {
         if (what instanceof BackupJob.BackUp backup) {
             new BackingUp(shop, job, backup).run(clock.millis());
+        } else if (what instanceof BackupJob.Describe describe) {
+            Describing.run(shop, job::log, describe);
         } else if (what instanceof BackupJob.Follow follow) {
             return json(new Following(shop, job, follow).run());
         } else if (what instanceof BackupJob.ExchangeMarks marks) {

@@ -35,7 +35,8 @@ final class Questions {
         }
         if (job instanceof BackupJob.Find find) {
             return shop.catalog(find.store())
-                    .find(find.source(), find.atMs(), find.number(), find.excluded());
+                    .choose(find.source(), find.atMs(), find.number(), find.excluded(), find.own())
+                    .toJson();
         }
         if (job instanceof BackupJob.WrapSample sample) {
             sample.other().ifPresent(shop.keys()::unwrap);

@@ -15,6 +15,7 @@ import io.mirach.cli.ReadCommand;
 import io.mirach.cli.Table;
 import io.mirach.cli.Wording;
 import io.mirach.model.backup.Backup;
+import io.mirach.model.backup.ChainRecord;
 import io.mirach.model.backup.Problem;
 import io.mirach.model.backup.SavedVolume;
 import io.mirach.protocol.ErrorCode;
@@ -154,12 +155,7 @@ final class BackupListCommand extends ReadCommand<BackupListCommand.Shown> {
         if (source.isEmpty()) {
             return shown(
                     chains.stream()
-                            .sorted(
-                                    Comparator.comparing(
-                                            chain ->
-                                                    chain.newest()
-                                                            .map(backup -> backup.volume().name())
-                                                            .orElse("")))
+                            .sorted(Comparator.comparing(chain -> chain.volumeName().orElse("")))
                             .toList(),
                     BackupListCommand::printStored);
         }
@@ -172,6 +168,11 @@ final class BackupListCommand extends ReadCommand<BackupListCommand.Shown> {
         if (rows.isEmpty()) {
             throw notFound(meant, chains);
         }
+        PrintWriter err = spec.commandLine().getErr();
+        chains.stream()
+                .filter(chain -> chain.volumeName().isEmpty())
+                .forEach(chain -> BackupWording.print("chain " + chain.id(), chain.problem(), err));
+        err.flush();
         rows.sort(Comparator.comparingLong(row -> row.backup().takenAtMs()));
         return shown(rows, BackupListCommand::printBackups);
     }
@@ -280,19 +281,34 @@ final class BackupListCommand extends ReadCommand<BackupListCommand.Shown> {
     }
 
     private static void printStored(List<StoredChainView> chains, PrintWriter out) {
-        Table table = new Table("VOLUME", "PROJECT", ">SIZE", ">BACKUPS", "NEWEST", "CHAIN");
+        Table table =
+                new Table("VOLUME", "PROJECT", ">SIZE", ">BACKUPS", "NEWEST", "CHAIN", "NOTE");
         for (StoredChainView chain : chains) {
             Optional<SavedVolume> volume = chain.newest().map(Backup::volume);
             table.row(
-                    volume.map(SavedVolume::name).orElse("?"),
+                    chain.volumeName().orElse("?"),
                     volume.map(its -> its.labels().project()).orElse(""),
                     volume.map(its -> ByteSize.format(its.sizeBytes())).orElse(""),
                     chain.backups(),
                     chain.newest().map(Backup::takenAtMs).map(Wording::moment).orElse(""),
-                    chain.id());
+                    chain.id(),
+                    chain.record().map(BackupListCommand::note).orElse(""));
         }
         table.print(out, "");
         chains.forEach(chain -> BackupWording.print("chain " + chain.id(), chain.problem(), out));
+    }
+
+    private static String note(ChainRecord record) {
+        List<String> notes = new ArrayList<>();
+        if (!record.status().named()) {
+            notes.add("deleted");
+        } else if (record.status().end().isPresent()) {
+            notes.add("ended");
+        }
+        record.formerNames().stream()
+                .reduce((older, newer) -> newer)
+                .ifPresent(former -> notes.add("formerly " + former.name()));
+        return String.join(", ", notes);
     }
 
     private static void printMissing(List<UnprotectedView> volumes, PrintWriter out) {

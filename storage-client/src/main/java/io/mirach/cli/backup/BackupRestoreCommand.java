@@ -3,14 +3,14 @@ package io.mirach.cli.backup;
 import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.Routes;
-import io.mirach.admin.VolumeView;
 import io.mirach.admin.backup.BackupCalls;
 import io.mirach.admin.backup.BackupClient;
 import io.mirach.admin.backup.BackupPaths;
 import io.mirach.admin.backup.BackupRestoreRequest;
-import io.mirach.admin.backup.ChainView;
+import io.mirach.admin.backup.ChoiceView;
 import io.mirach.admin.backup.RestoreView;
 import io.mirach.admin.backup.StoredChainView;
+import io.mirach.admin.backup.work.Chosen;
 import io.mirach.admin.pool.PoolClient;
 import io.mirach.cli.ByteSize;
 import io.mirach.cli.ChangeCommand;
@@ -26,19 +26,11 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Comparator;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.UUID;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -67,7 +59,7 @@ final class BackupRestoreCommand extends ChangeCommand {
             index = "1",
             arity = "0..1",
             paramLabel = "NEW",
-            description = "The new volume's name. Default: as in the backup.")
+            description = "The new volume's name. Default: VOLUME, or as in the chain's backup.")
     Optional<String> name = Optional.empty();
 
     @Option(
@@ -125,6 +117,8 @@ final class BackupRestoreCommand extends ChangeCommand {
     // Read once, so that all volumes are of the same time.
     private Optional<Long> atMs = Optional.empty();
 
+    private Optional<RestorePlan> plan = Optional.empty();
+
     @Override
     public Integer call() throws InterruptedException {
         atMs = at.map(text -> Moment.of(() -> spec).pastMs("--at", text));
@@ -173,20 +167,19 @@ final class BackupRestoreCommand extends ChangeCommand {
                         ? store()
                         : StoreCommands.named(new BackupClient(api.client()), store()).address();
         try (DirectStore store = DirectStore.open(spec, address, keys)) {
-            Backup backup = store.catalog().find(source().name(), atMs, number, Set.of());
-            if (!namesChain(backup.id())) {
-                tellChoice(
-                        source().name(),
-                        backup.id(),
-                        store.chains().stream().filter(source()::means).map(StoredChainView::id));
-            }
+            Chosen chosen =
+                    store.catalog()
+                            .choose(source().name(), atMs, number, Set.of(), Optional.empty());
+            Backup backup = chosen.backup();
+            warn(chosen.view());
             String what =
-                    "backup %s of %s to %s, %s"
+                    "backup %s of %s to %s, %s%s"
                             .formatted(
                                     backup.id().number(),
                                     Wording.moment(backup.takenAtMs()),
                                     target,
-                                    ByteSize.format(backup.volume().sizeBytes()));
+                                    ByteSize.format(backup.volume().sizeBytes()),
+                                    BackupWording.origin(chosen.view()));
             PrintWriter out = spec.commandLine().getOut();
             out.println(
                     dryRun
@@ -210,53 +203,30 @@ final class BackupRestoreCommand extends ChangeCommand {
                         : BackupCalls.restore(body(source().name())));
     }
 
-    /**
-     * The newest backups of each name's chains, without those that were first backed up after the
-     * time asked for.
-     */
-    private Map<String, List<Backup>> volumesOf(List<StoredChainView> chains) {
-        return chains.stream()
-                .flatMap(chain -> chain.newest().stream())
-                .filter(backup -> backup.terms().begunAtMs() <= atMs.orElse(Long.MAX_VALUE))
-                .collect(
-                        Collectors.groupingBy(
-                                backup -> backup.volume().name(),
-                                TreeMap::new,
-                                Collectors.toList()));
+    private RestorePlan plan(AdminClient admin) {
+        plan = plan.or(() -> Optional.of(new RestorePlan(admin, store(), atMs)));
+        return plan.orElseThrow();
     }
 
-    /** A name costs a look at every chain of the store, so an only chain goes by its id. */
-    private BackupRestoreRequest body(List<Backup> chains, Map<UUID, Long> setsAtMs) {
-        Backup first = chains.get(0);
+    private BackupRestoreRequest exactly(String volume, ChoiceView choice) {
+        BackupId backup = choice.backup();
         return new BackupRestoreRequest(
                 store(),
-                chains.size() == 1 ? first.id().chain().toString() : first.volume().name(),
-                atMs.or(
-                        () ->
-                                chains.stream()
-                                        .flatMap(
-                                                each ->
-                                                        Stream.ofNullable(
-                                                                setsAtMs.get(each.id().chain())))
-                                        .findFirst()),
-                number,
-                name,
+                backup.chain().toString(),
+                Optional.empty(),
+                Optional.of(backup.number()),
+                Optional.of(volume),
                 project,
                 pool);
     }
 
-    /**
-     * The source may still make backups. So the time of a set's first restore holds for its other
-     * members: those that still name it too.
-     */
-    private static void pinSet(
-            RestoreView restore, Map<UUID, Backup> newest, Map<UUID, Long> setsAtMs) {
-        UUID chain = restore.backup().chain();
-        Stream.ofNullable(newest.get(chain))
-                .flatMap(own -> own.others().stream())
-                .flatMap(other -> Stream.ofNullable(newest.get(other.chain())))
-                .filter(other -> other.others().stream().anyMatch(id -> id.chain().equals(chain)))
-                .forEach(other -> setsAtMs.putIfAbsent(other.id().chain(), restore.takenAtMs()));
+    private void warn(ChoiceView choice) {
+        BackupWording.warn(choice, spec.commandLine().getErr());
+    }
+
+    private void warn(RestorePlan planned) {
+        planned.choices.values().forEach(this::warn);
+        planned.warnings.forEach(warning -> progress().tell("warning: " + warning));
     }
 
     @Override
@@ -289,141 +259,72 @@ final class BackupRestoreCommand extends ChangeCommand {
         if (!all) {
             return requests();
         }
-        List<StoredChainView> chains = new BackupClient(client).storedChains(store());
-        for (StoredChainView chain : chains) {
-            if (chain.problem().isPresent()) {
-                throw JobWatch.failure("cannot read chain " + chain.id(), chain.problem().get());
-            }
-        }
-        Map<String, List<Backup>> volumes = volumesOf(chains);
-        if (volumes.isEmpty()) {
-            throw BackupListCommand.noneIn(store());
-        }
-        volumes.keySet().removeAll(earlier(client).keySet());
-        return volumes.values().stream().map(v -> BackupCalls.restore(body(v, Map.of()))).toList();
+        RestorePlan planned = plan(client);
+        requireNoFailure(planned);
+        return planned.choices.entrySet().stream()
+                .filter(each -> !planned.earlier.containsKey(each.getKey()))
+                .map(each -> BackupCalls.restore(exactly(each.getKey(), each.getValue())))
+                .toList();
     }
 
     @Override
     protected String check(AdminClient admin) {
         if (all) {
-            return "restore from "
-                    + store()
-                    + ": "
-                    + String.join(
-                            ", ",
-                            volumesOf(new BackupClient(admin).storedChains(store())).keySet());
+            RestorePlan planned = plan(admin);
+            warn(planned);
+            planned.choices.forEach(
+                    (volume, choice) -> progress().tell(volume + ": " + BackupWording.of(choice)));
+            return "restore from " + store() + ": " + String.join(", ", planned.choices.keySet());
         }
-        return "restore " + source() + name.map(its -> " as volume " + its).orElse("");
+        Optional<ChoiceView> choice =
+                new BackupClient(admin).choice(store(), source().name(), atMs, number, false);
+        choice.ifPresent(this::warn);
+        return "restore "
+                + source()
+                + name.map(its -> " as volume " + its).orElse("")
+                + choice.map(its -> ": " + BackupWording.of(its)).orElse("");
     }
 
     @Override
     protected void change(AdminClient admin, PrintWriter out) throws InterruptedException {
         leaves("what was ordered goes on; see 'mirach backup restores'");
+        BackupClient client = new BackupClient(admin);
         if (all) {
-            restoreAll(admin, out);
+            restoreAll(client, plan(admin), out);
         } else {
-            BackupClient client = new BackupClient(admin);
-            List<ChainView> chains = client.chains();
             RestoreView ordered = client.restore(body(source().name()));
-            if (!namesChain(ordered.backup())) {
-                tellChoice(
-                        source().name(),
-                        ordered.backup(),
-                        histories(client, chains, ordered.backup().chain()));
-            }
+            ordered.choice().ifPresent(this::warn);
             finish(client, ordered, out);
         }
     }
 
-    private boolean namesChain(BackupId backup) {
-        return backup.chain().toString().equals(source().name());
-    }
-
-    /** Only the store knows another cluster's chains. Tenants never restore from those. */
-    private Stream<UUID> histories(BackupClient client, List<ChainView> own, UUID chosen) {
-        if (own.stream().anyMatch(chain -> chain.id().equals(chosen))) {
-            return own.stream()
-                    .filter(source()::means)
-                    .filter(BackupRestoreCommand::mayHaveBackups)
-                    .map(ChainView::id);
-        }
-        try {
-            return client.storedChains(store()).stream()
-                    .filter(source()::means)
-                    .map(StoredChainView::id);
-        } catch (MirachException e) {
-            // The restore is running, so the command must not fail.
-            progress().tell("note: cannot check the store for other histories: " + e.getMessage());
-            return Stream.empty();
-        }
-    }
-
-    /** A recovered meta group may have missed all backups of a chain. */
-    private static boolean mayHaveBackups(ChainView chain) {
-        return chain.backups() > 0 || chain.state() == ChainView.State.ENDED;
-    }
-
-    /** The chains of one name are separate histories, such as before and after a recovery. */
-    private void tellChoice(String volume, BackupId chosen, Stream<UUID> candidates) {
-        List<String> others =
-                candidates.filter(id -> !id.equals(chosen.chain())).map(UUID::toString).toList();
-        if (!others.isEmpty()) {
-            PrintWriter err = spec.commandLine().getErr();
-            err.printf(
-                    "note: this is backup %s of chain %s. To restore another history of '%s', name its chain: %s%n",
-                    chosen.number(), chosen.chain(), volume, String.join(", ", others));
-            err.flush();
-        }
-    }
-
-    /** One volume that fails does not hold up the others. */
-    private void restoreAll(AdminClient admin, PrintWriter out) throws InterruptedException {
-        BackupClient client = new BackupClient(admin);
-        List<StoredChainView> chains = client.storedChains(store());
-        Map<String, MirachException> failures = new LinkedHashMap<>();
-        for (StoredChainView chain : chains) {
-            chain.problem()
-                    .ifPresent(
-                            problem ->
-                                    failures.put(
-                                            "chain " + chain.id(),
-                                            JobWatch.failure("it cannot be read", problem)));
-        }
-        Map<String, RestoreView> earlier = earlier(admin);
-        List<RestoreView> ordered = new ArrayList<>();
-        Map<String, List<Backup>> volumes = volumesOf(chains);
-        Map<UUID, Backup> newest =
-                volumes.values().stream()
-                        .map(
-                                own ->
-                                        Collections.max(
-                                                own, Comparator.comparingLong(Backup::takenAtMs)))
-                        .collect(Collectors.toMap(each -> each.id().chain(), each -> each));
-        Map<UUID, Long> setsAtMs = new HashMap<>();
-        earlier.values().forEach(restore -> pinSet(restore, newest, setsAtMs));
-        volumes.forEach(
-                (volume, own) -> {
-                    try {
-                        RestoreView restore =
-                                earlier.computeIfAbsent(
-                                        volume, its -> client.restore(body(own, setsAtMs)));
-                        pinSet(restore, newest, setsAtMs);
-                        ordered.add(restore);
-                        tellChoice(
-                                volume,
-                                restore.backup(),
-                                own.stream().map(each -> each.id().chain()));
-                    } catch (MirachException e) {
-                        failures.put(volume, ofOneVolume(e));
-                    }
-                });
-        for (RestoreView restore : ordered) {
+    private void restoreAll(BackupClient client, RestorePlan planned, PrintWriter out)
+            throws InterruptedException {
+        warn(planned);
+        Map<String, RestoreView> ordered = new TreeMap<>(planned.earlier);
+        new TreeMap<>(planned.choices)
+                .forEach(
+                        (volume, choice) ->
+                                planned.attempt(
+                                        volume,
+                                        () ->
+                                                ordered.computeIfAbsent(
+                                                        volume,
+                                                        its ->
+                                                                client.restore(
+                                                                        exactly(volume, choice)))));
+        for (RestoreView restore : ordered.values()) {
             try {
                 finish(client, restore, out);
             } catch (MirachException e) {
-                failures.put(restore.volume(), ofOneVolume(e));
+                planned.fail(restore.volume(), e);
             }
         }
+        requireNoFailure(planned);
+    }
+
+    private void requireNoFailure(RestorePlan planned) {
+        Map<String, MirachException> failures = planned.failures;
         failures.forEach(
                 (what, e) -> progress().tell(what + ": " + e.code() + ": " + e.getMessage()));
         if (!failures.isEmpty()) {
@@ -434,35 +335,6 @@ final class BackupRestoreCommand extends ChangeCommand {
                             first)
                     .withRemedy(first.remedy());
         }
-        if (ordered.isEmpty()) {
-            throw BackupListCommand.noneIn(store());
-        }
-    }
-
-    /** Throws what all further volumes would meet, too. */
-    private static MirachException ofOneVolume(MirachException e) {
-        if (e.code() == ErrorCode.NO_BACKUP_WORKER || e.code() == ErrorCode.UNREACHABLE) {
-            throw e;
-        }
-        return e;
-    }
-
-    /** What an earlier run has ordered, by the names of the volumes that are still there. */
-    private Map<String, RestoreView> earlier(AdminClient admin) {
-        Set<Long> present =
-                admin.volumes().stream()
-                        .filter(volume -> volume.state() != Volume.State.DELETING)
-                        .map(VolumeView::id)
-                        .collect(Collectors.toSet());
-        Map<String, RestoreView> earlier = new HashMap<>();
-        for (RestoreView restore : new BackupClient(admin).restores()) {
-            if (restore.store().equals(store())
-                    && present.contains(restore.id())
-                    && restore.takenAtMs() <= atMs.orElse(Long.MAX_VALUE)) {
-                earlier.put(restore.volume(), restore);
-            }
-        }
-        return earlier;
     }
 
     private void finish(BackupClient client, RestoreView ordered, PrintWriter out)
@@ -487,12 +359,15 @@ final class BackupRestoreCommand extends ChangeCommand {
                                             ErrorCode.CONFLICT.name(), "it was cancelled", "")));
         }
         out.println(
-                "%s backup %s of %s as volume %s"
+                "%s backup %s of %s as volume %s%s"
                         .formatted(
                                 last.state() == RestoreView.State.DONE ? "restored" : "restoring",
                                 last.backup().number(),
                                 Wording.moment(last.takenAtMs()),
-                                last.volume()));
+                                last.volume(),
+                                ordered.choice()
+                                        .map(BackupWording::origin)
+                                        .orElse(", from chain " + last.backup().chain())));
         out.flush();
     }
 }

@@ -1,11 +1,13 @@
 package io.mirach.cli.backup;
 
 import io.mirach.admin.backup.ChainView;
+import io.mirach.admin.backup.ChoiceView;
 import io.mirach.admin.backup.JobProgress;
 import io.mirach.cli.ByteSize;
 import io.mirach.cli.RetentionCommand;
 import io.mirach.cli.TimeSpan;
 import io.mirach.cli.Wording;
+import io.mirach.model.Printable;
 import io.mirach.model.backup.BackupRule;
 import io.mirach.model.backup.Problem;
 import java.io.PrintWriter;
@@ -63,5 +65,27 @@ final class BackupWording {
                                         "  "
                                                 + RetentionCommand.wording(some, "backups")
                                                 + "; to keep them, set the previous rules again"));
+    }
+
+    static String of(ChoiceView choice) {
+        return "backup %s of %s%s"
+                .formatted(
+                        choice.backup().number(),
+                        Wording.moment(choice.takenAtMs()),
+                        origin(choice));
+    }
+
+    static String origin(ChoiceView choice) {
+        return ", from chain %s of %s".formatted(choice.backup().chain(), choice.volume());
+    }
+
+    static void warn(ChoiceView choice, PrintWriter err) {
+        choice.warnings()
+                .forEach(
+                        warning ->
+                                err.println(
+                                        Printable.line(
+                                                "warning: " + choice.volume() + ": " + warning)));
+        err.flush();
     }
 }

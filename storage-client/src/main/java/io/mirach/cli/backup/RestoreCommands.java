@@ -38,7 +38,8 @@ final class RestoreCommands {
 
         @Override
         protected void print(List<RestoreView> restores, PrintWriter out) {
-            Table table = new Table("VOLUME", "STATE", "STORE", ">BACKUP", "TAKEN", "PROGRESS");
+            Table table =
+                    new Table("VOLUME", "STATE", "STORE", ">BACKUP", "TAKEN", "PROGRESS", "CHAIN");
             for (RestoreView restore : restores) {
                 table.row(
                         restore.volume(),
@@ -46,7 +47,8 @@ final class RestoreCommands {
                         restore.store(),
                         restore.backup().number(),
                         Wording.moment(restore.takenAtMs()),
-                        restore.progress().map(BackupWording::of).orElse(""));
+                        restore.progress().map(BackupWording::of).orElse(""),
+                        restore.backup().chain());
             }
             table.print(out, "");
             restores.forEach(

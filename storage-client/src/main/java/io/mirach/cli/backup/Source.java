@@ -43,7 +43,7 @@ record Source(Optional<String> store, String name) {
 
     boolean means(StoredChainView chain) {
         return chain.id().toString().equals(name)
-                || chain.newest().filter(backup -> backup.volume().name().equals(name)).isPresent();
+                || chain.volumeName().filter(name::equals).isPresent();
     }
 
     static boolean hasSchedule(ChainView chain) {

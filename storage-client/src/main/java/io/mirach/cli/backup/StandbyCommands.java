@@ -7,6 +7,7 @@ import io.mirach.admin.VolumeAdminCalls;
 import io.mirach.admin.backup.BackupCalls;
 import io.mirach.admin.backup.BackupClient;
 import io.mirach.admin.backup.BackupPaths;
+import io.mirach.admin.backup.ChoiceView;
 import io.mirach.admin.backup.StandbyRequest;
 import io.mirach.admin.backup.StandbyView;
 import io.mirach.admin.backup.StoredChainView;
@@ -211,9 +212,19 @@ final class StandbyCommands {
 
         @Override
         protected String check(AdminClient client) {
+            Optional<ChoiceView> choice =
+                    new BackupClient(client)
+                            .choice(
+                                    body().store(),
+                                    body().source(),
+                                    Optional.empty(),
+                                    Optional.empty(),
+                                    failBack);
+            choice.ifPresent(its -> BackupWording.warn(its, spec.commandLine().getErr()));
             return "follow "
                     + source
-                    + (failBack ? " with the volumes that are here" : " with new volumes");
+                    + (failBack ? " with the volumes that are here" : " with new volumes")
+                    + choice.map(its -> ", starting with " + BackupWording.of(its)).orElse("");
         }
 
         @Override
@@ -221,6 +232,10 @@ final class StandbyCommands {
             BackupClient backups = new BackupClient(client);
             StandbyView made = backups.createStandby(body());
             out.println("standby " + names(made) + " follows " + source);
+            for (ChoiceView choice : made.choices()) {
+                BackupWording.warn(choice, spec.commandLine().getErr());
+                out.println("starting with " + BackupWording.of(choice));
+            }
             out.flush();
             if (noWait) {
                 return;

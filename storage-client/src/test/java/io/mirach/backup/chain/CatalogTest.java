@@ -4,12 +4,16 @@ import static io.mirach.backup.chain.Source.assertFails;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.admin.backup.BackupView;
+import io.mirach.admin.backup.ChoiceView;
 import io.mirach.admin.backup.StoredChainView;
+import io.mirach.backup.format.ChainNames;
 import io.mirach.backup.key.KeyFiles;
 import io.mirach.model.backup.BackupId;
+import io.mirach.model.backup.ChainRecord;
 import io.mirach.model.backup.Problem;
 import io.mirach.model.backup.Successor;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,11 +22,16 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class CatalogTest {
+    private static final UUID CLUSTER = new UUID(1, 1);
+
     private final MemoryStore store = new MemoryStore();
     private KeyFiles keys;
     private Catalog catalog;
@@ -147,5 +156,196 @@ class CatalogTest {
                 .hasValue(new Successor(promoted.id(), 1));
         assertThat(new Marks(old.store, promoted.id()).successor(List.of())).isEmpty();
         assertThat(StoredChain.all(store)).containsExactlyInAnyOrder(old.id(), promoted.id());
+    }
+
+    private static ChainRecord.Lineage lineage(Source source, UUID cluster, Source... earlier) {
+        return new ChainRecord.Lineage(
+                (earlier.length == 0 ? source : earlier[0]).chain.id(),
+                cluster,
+                source.begunAtMs,
+                Stream.of(earlier).map(each -> each.chain.id()).toList(),
+                Optional.empty());
+    }
+
+    /** As of the time 500, until which the volume was named "disk". */
+    private static void record(Source source, String name, ChainRecord.Lineage lineage) {
+        ChainRecords.put(
+                source.chain,
+                new ChainRecord(
+                        500,
+                        lineage,
+                        new ChainRecord.Status(
+                                name, true, Optional.empty(), Optional.empty(), List.of()),
+                        500,
+                        List.of(new ChainRecord.FormerName("disk", 500)),
+                        List.of()),
+                0);
+    }
+
+    private Source recorded(long begunAtMs, String name, UUID cluster, Source... earlier) {
+        Source source = chain(begunAtMs, 1);
+        record(source, name, lineage(source, cluster, earlier));
+        return source;
+    }
+
+    private ChoiceView newest(Object source) {
+        return catalog.choose(
+                        source.toString(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Set.of(),
+                        Optional.empty())
+                .view();
+    }
+
+    @Test
+    void aRenameCountsWithoutANewBackup() {
+        UUID id = recorded(0, "other", CLUSTER).chain.id();
+
+        assertThat(newest("other").backup().chain()).isEqualTo(id);
+        assertThat(assertFails(ErrorCode.NO_SUCH_BACKUP, () -> newest("disk")))
+                .contains(id + " (volume other");
+    }
+
+    @Test
+    void aDamagedRecordDoesNotBringAFormerNameBack() {
+        StoredChain chain = recorded(0, "other", CLUSTER).chain;
+        store.objects.get(store.list(chain.names.records()).get(0))[60] ^= 1;
+
+        assertFails(ErrorCode.BACKUP_DAMAGED, () -> newest("disk"));
+        assertThat(newest(chain.id()).takenAtMs()).isEqualTo(10);
+    }
+
+    @Test
+    void aNameWithSeveralHistoriesListsTheOthers() {
+        Source older = recorded(0, "disk", CLUSTER);
+        UUID newer = recorded(100, "disk", CLUSTER, older).chain.id();
+
+        assertThat(newest("disk").backup().chain()).isEqualTo(newer);
+        assertThat(newest("disk").warnings())
+                .singleElement()
+                .asString()
+                .contains(older.chain.id().toString());
+        assertThat(newest(newer).warnings()).isEmpty();
+    }
+
+    @Test
+    void equalNamesInTwoClustersNeedAnId() {
+        recorded(0, "disk", CLUSTER);
+        recorded(100, "disk", new UUID(2, 2));
+
+        assertFails(ErrorCode.CONFLICT, () -> newest("disk"));
+    }
+
+    @Test
+    void aVolumeThatAnotherSiteHasRenamedIsNotTakenFromItsOldChain() {
+        recorded(100, "other", new UUID(2, 2), recorded(0, "disk", CLUSTER));
+
+        assertFails(ErrorCode.CONFLICT, () -> newest("disk"));
+    }
+
+    @Test
+    void aLaterChainWithoutItsKeyHidesTheEarlierOneAndNoOther() throws IOException {
+        Source later = recorded(100, "disk", CLUSTER, recorded(0, "disk", CLUSTER));
+        recorded(200, "other", CLUSTER);
+        Files.delete(keys.fileOf(later.keyName));
+
+        assertThat(assertFails(ErrorCode.NO_SUCH_KEY, () -> newest("disk")))
+                .contains(later.chain.id().toString());
+        assertThat(at("disk", 99)).isEqualTo(10);
+        assertThat(newest("other").takenAtMs()).isEqualTo(210);
+    }
+
+    @Test
+    void anUnreadableChainWithoutRecordsIsNamedInAWarning() throws IOException {
+        chain(0, 1);
+        Source later = chain(100, 1);
+        Files.delete(keys.fileOf(later.keyName));
+
+        assertThat(newest("disk").warnings())
+                .singleElement()
+                .asString()
+                .contains(later.chain.id().toString());
+    }
+
+    @Test
+    void aLostManifestIsNoticedAndARemovedOneIsNot() {
+        Source source = chain(0, 2);
+        source.chain.putReceipt(source.backUp().backup());
+        assertThat(at("disk", 999)).isEqualTo(30);
+        store.objects.remove(source.chain.names.manifest(3));
+
+        assertFails(ErrorCode.BACKUP_DAMAGED, () -> newest("disk"));
+        assertThat(at("disk", 15)).isEqualTo(10);
+        source.chain.unpublish(3);
+        assertThat(at("disk", 999)).isEqualTo(20);
+    }
+
+    @Test
+    void bothMembersOfASetTellOfARemovedBackup() {
+        Source data = chain(0, 0);
+        Source log = chain(1, 0);
+        for (int number = 1; number <= 2; number++) {
+            data.others = List.of(new BackupId(log.chain.id(), number));
+            log.others = List.of(new BackupId(data.chain.id(), number));
+            data.chain.putReceipt(data.backUp().backup());
+            log.chain.putReceipt(log.backUp().backup());
+        }
+        assertThat(newest(log.chain.id()).complete()).isTrue();
+        log.chain.unpublish(2);
+
+        assertThat(newest(data.chain.id()).backup().number()).isEqualTo(2);
+        assertThat(List.of(newest(data.chain.id()), newest(log.chain.id())))
+                .noneMatch(choice -> choice.complete() || choice.warnings().isEmpty());
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"GET %s/backups/1", "GET %s/keys/1", "LIST %s/.*", "LIST records(/%s)?"})
+    void anUnreadableObjectOrFolderCostsOnlyItsChain(String request) {
+        UUID bad = recorded(0, "bad", CLUSTER).chain.id();
+        recorded(100, "good", CLUSTER);
+        store.beforeRequest =
+                made -> {
+                    if (made.matches(request.formatted(bad))) {
+                        throw new MirachException(ErrorCode.BACKUP_DAMAGED, "unreadable");
+                    }
+                };
+
+        assertThat(catalog.chains(Optional.empty(), 9))
+                .hasSize(2)
+                .allMatch(chain -> chain.problem().isPresent() == chain.id().equals(bad));
+        assertThat(newest("good").takenAtMs()).isEqualTo(110);
+        assertFails(ErrorCode.BACKUP_DAMAGED, () -> newest("bad"));
+    }
+
+    @Test
+    void aSecondSearchMakesNoRequestForOtherVolumes() {
+        String other = recorded(0, "other", CLUSTER).chain.id().toString();
+        recorded(100, "db", CLUSTER);
+        newest("db");
+        store.requests.clear();
+
+        newest("db");
+        assertThat(store.requests).noneMatch(request -> request.contains(other));
+    }
+
+    @Test
+    void recordsAreNeverReplacedAndAreLockedAndRemovedWithTheirChain() {
+        Source source = recorded(0, "one", CLUSTER);
+        record(source, "two", lineage(source, CLUSTER));
+        record(source, "two", lineage(source, CLUSTER));
+        source.chain.putReceipt(source.backUp().backup());
+        assertThat(store.requests)
+                .filteredOn(request -> request.startsWith("PUT records/"))
+                .hasSize(2)
+                .doesNotHaveDuplicates();
+
+        store.objects.put(ChainNames.STORE, new byte[0]);
+        source.chain.lockKeys(7);
+        assertThat(store.list(ChainNames.RECORDS)).noneMatch(store::delete);
+        store.nowMs = 7;
+        assertThat(StoredChain.remove(store, source.chain.id())).isTrue();
+        assertThat(store.objects).containsOnlyKeys(ChainNames.STORE);
     }
 }

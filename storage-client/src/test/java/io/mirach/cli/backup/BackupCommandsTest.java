@@ -7,25 +7,16 @@ import io.mirach.admin.backup.BackupSummaryView;
 import io.mirach.admin.backup.BackupView;
 import io.mirach.admin.backup.ChainView;
 import io.mirach.admin.backup.JobProgress;
-import io.mirach.admin.backup.RestoreView;
-import io.mirach.admin.backup.StoredChainView;
 import io.mirach.cli.CliOnFakeServer;
 import io.mirach.cli.CliRun;
 import io.mirach.cli.CommandProvider;
 import io.mirach.cli.ExitCode;
-import io.mirach.model.IoLimits;
-import io.mirach.model.VolumeLabels;
-import io.mirach.model.backup.Backup;
-import io.mirach.model.backup.BackupId;
 import io.mirach.model.backup.BackupRule;
 import io.mirach.model.backup.BackupStore;
-import io.mirach.model.backup.ChainTerms;
 import io.mirach.model.backup.Problem;
-import io.mirach.model.backup.SavedVolume;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -178,28 +169,6 @@ class BackupCommandsTest extends CliOnFakeServer {
     }
 
     @Test
-    void aRestoreByNameSaysWhichHistoryItTookAndNamesTheOthers() {
-        UUID older = new UUID(2, 2);
-        server.on("GET " + CHAINS, List.of(ended(older), scheduled(1, Optional.empty())))
-                .on(
-                        "POST /v1/restores",
-                        new RestoreView(
-                                7,
-                                "copy",
-                                "default",
-                                "paris",
-                                new BackupId(ID, 1),
-                                0,
-                                RestoreView.State.DONE,
-                                Optional.empty(),
-                                Optional.empty()));
-
-        assertThat(mirach("backup restore paris/vm copy --no-wait").err())
-                .contains("backup 1 of chain " + ID, older.toString());
-        assertThat(mirach("backup restore paris/" + ID + " copy --no-wait").err()).isEmpty();
-    }
-
-    @Test
     void nowOutlastsAnOldProblemAndABackupThatWasUnderWay() {
         layOut("worker");
         server.on(
@@ -258,109 +227,5 @@ class BackupCommandsTest extends CliOnFakeServer {
 
         mirach("backup rm --all --yes " + ID);
         assertThat(server.calls()).contains("DELETE " + CHAIN);
-    }
-
-    private static BackupId firstOf(String name) {
-        return new BackupId(new UUID(0, name.hashCode()), 1);
-    }
-
-    private static StoredChainView stored(String name, String... together) {
-        Backup backup =
-                new Backup(
-                        firstOf(name),
-                        new ChainTerms(0, 1 << 30, KEY, false, Optional.empty()),
-                        0,
-                        new SavedVolume(name, 1 << 20, VolumeLabels.NONE, IoLimits.NONE, false),
-                        Stream.of(together).map(BackupCommandsTest::firstOf).toList(),
-                        RULES,
-                        0,
-                        false);
-        return new StoredChainView(backup.id().chain(), 1, Optional.of(backup), Optional.empty());
-    }
-
-    @Test
-    void restoringAllTakesTheMembersOfASetAsOfOneInstant() {
-        server.on(
-                        "GET /v1/backup-stores/paris/chains",
-                        List.of(stored("a", "b"), stored("b", "a"), stored("c")))
-                .on("GET /v1/volumes", List.of())
-                .on("GET /v1/restores", List.of())
-                .on(
-                        "POST /v1/restores",
-                        new RestoreView(
-                                7,
-                                "a",
-                                "default",
-                                "paris",
-                                firstOf("a"),
-                                4711,
-                                RestoreView.State.RUNNING,
-                                Optional.empty(),
-                                Optional.empty()));
-        assertThat(mirach("backup restore --all --from paris --no-wait").exitCode()).isZero();
-        assertThat(
-                        server.received().stream()
-                                .map(Object::toString)
-                                .filter(request -> request.contains("atMs"))
-                                .map(request -> request.contains("4711")))
-                .containsExactly(false, true, false);
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"--all --from paris", "paris/a"})
-    void aRestoreOfAnotherClustersBackupsNamesTheOtherHistories(String what) {
-        StoredChainView older = stored("a");
-        StoredChainView newer = new StoredChainView(ID, 1, older.newest(), Optional.empty());
-        server.on("GET /v1/backup-stores/paris/chains", List.of(older, newer))
-                .on("GET " + CHAINS, List.of())
-                .on("GET /v1/volumes", List.of())
-                .on("GET /v1/restores", List.of())
-                .on(
-                        "POST /v1/restores",
-                        new RestoreView(
-                                7,
-                                "a",
-                                "default",
-                                "paris",
-                                new BackupId(ID, 1),
-                                0,
-                                RestoreView.State.RUNNING,
-                                Optional.empty(),
-                                Optional.empty()));
-
-        assertThat(mirach("backup restore --no-wait " + what).err())
-                .contains("backup 1 of chain " + ID, older.id().toString());
-    }
-
-    @Test
-    void restoringAllGoesOnAfterAFailureAndNamesWhatIsMissing() {
-        RestoreView done =
-                new RestoreView(
-                        7,
-                        "b",
-                        "default",
-                        "paris",
-                        new BackupId(ID, 1),
-                        0,
-                        RestoreView.State.DONE,
-                        Optional.empty(),
-                        Optional.empty());
-        server.on(
-                        "GET /v1/backup-stores/paris/chains",
-                        List.of(
-                                stored("a"),
-                                stored("b"),
-                                new StoredChainView(ID, 1, Optional.empty(), FULL)))
-                .on("GET /v1/volumes", List.of())
-                .on("GET /v1/restores", List.of())
-                .refuse("POST /v1/restores", "VOLUME_EXISTS", "it exists", "")
-                .on("POST /v1/restores", done)
-                .on("GET /v1/restores/7", done);
-
-        CliRun all = mirach("backup restore --all --from paris");
-
-        assertThat(all.exitCode()).isNotZero();
-        assertThat(all.out()).contains("as volume b");
-        assertThat(all.err()).contains("not restored: chain " + ID + ", a");
     }
 }

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /** What a node tells of the volume vm1: free, or held by gateways. */
-final class VolumeViews {
+public final class VolumeViews {
     static final List<String> URIS = List.of("nbd://h:10809/vm1", "nbd+unix:///vm1?socket=/s");
 
     static final ExportView EXPORT = new ExportView("vm1", "gw", Attachment.Mode.READ_WRITE, URIS);
@@ -41,7 +41,7 @@ final class VolumeViews {
                 Optional.empty());
     }
 
-    static VolumeView free() {
+    public static VolumeView free() {
         return volume(Volume.State.AVAILABLE, List.of(), List.of());
     }
 

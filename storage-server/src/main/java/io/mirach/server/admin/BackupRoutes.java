@@ -12,6 +12,7 @@ import io.mirach.admin.backup.BackupScheduleRequest;
 import io.mirach.admin.backup.BackupSummaryView;
 import io.mirach.admin.backup.BackupView;
 import io.mirach.admin.backup.ChainView;
+import io.mirach.admin.backup.ChoiceView;
 import io.mirach.admin.backup.DestroyedKeysRequest;
 import io.mirach.admin.backup.ErasureCertificateView;
 import io.mirach.admin.backup.ErasureRequest;
@@ -36,6 +37,7 @@ import io.mirach.model.trust.Permission;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.admin.backup.BackupReports;
+import io.mirach.server.admin.backup.Choosing;
 import io.mirach.server.admin.http.Paging;
 import io.mirach.server.admin.http.Parameter;
 import io.mirach.server.admin.http.Query;
@@ -233,6 +235,10 @@ final class BackupRoutes {
     }
 
     private static void addRestores(ApiRoutes routes) {
+        routes.get(BackupPaths.CHOICE, Permission.CHANGE_VOLUMES)
+                .named("getBackupChoice", "Show which backup a restore would take")
+                .takes(Parameter.UNTIL, Parameter.NUMBER, Parameter.FAIL_BACK)
+                .answers(ChoiceView.class, BackupRoutes::choice);
         routes.get(BackupPaths.RESTORES, Permission.SEE_VOLUMES)
                 .named("listRestores", "List the restores")
                 .takes(Parameter.Q)
@@ -403,6 +409,19 @@ final class BackupRoutes {
                         admin.keyAdmin().storedKeys(request.pathParam("name"), chainAfter(request)),
                         each -> new Paging.Cursor(each.chain().toString(), 0))
                 .toList();
+    }
+
+    private static ChoiceView choice(ClusterAdmin admin, Context request) {
+        Query query = Query.of(request);
+        String source = request.pathParam("source");
+        Choosing choosing = new Choosing(admin.backupDesk(), request.pathParam("store"));
+        return choosing.shown(
+                query.isSet(Parameter.FAIL_BACK)
+                        ? choosing.forFailBack(source)
+                        : choosing.choose(
+                                source,
+                                query.number(Parameter.UNTIL),
+                                query.number(Parameter.NUMBER)));
     }
 
     private static List<StoredChainView> storedChains(ClusterAdmin admin, Context request) {

@@ -13,6 +13,7 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.server.metadata.RecoveryHold;
 import io.mirach.server.metadata.backup.Backups;
 import io.mirach.server.metadata.backup.Chain;
+import io.mirach.server.metadata.backup.Descriptions;
 import io.mirach.server.metadata.backup.Follower;
 import io.mirach.server.metadata.backup.FollowerChanges;
 import io.mirach.server.metadata.backup.Retention;
@@ -50,6 +51,7 @@ public record BackupPlan(
         READING(1),
         UPKEEP(2),
         KEYS(1),
+        RECORD(4),
         QUESTION(4);
 
         final int width;
@@ -171,6 +173,14 @@ public record BackupPlan(
         schedules.stream().filter(this::isDue).forEach(each -> due.add(due(each)));
         schedules.forEach(each -> marks(each).ifPresent(due::add));
         for (Chain chain : chains) {
+            if (lacksRecord(chain)) {
+                due.add(
+                        Due.of(
+                                subjectOfRecord(chain),
+                                Lane.RECORD,
+                                chain.store(),
+                                () -> describe(chain)));
+            }
             chores(chain)
                     .forEach(
                             (chore, number) ->
@@ -224,6 +234,29 @@ public record BackupPlan(
                                         new BackupJob.ExchangeMarks(
                                                 backups.store(schedule.store()),
                                                 watches(schedule)))));
+    }
+
+    /** Not a chore, since a rename must not wait for a verification. */
+    public static String subjectOfRecord(Chain chain) {
+        return "record/" + chain.id();
+    }
+
+    public boolean lacksRecord(Chain chain) {
+        return descriptions().filter(all -> all.isDue(chain)).isPresent();
+    }
+
+    private Optional<Descriptions> descriptions() {
+        return level < ClusterLevel.CHAIN_RECORDS
+                ? Optional.empty()
+                : Optional.of(new Descriptions(backups, image, time.toSchedule()));
+    }
+
+    private BackupJob describe(Chain chain) {
+        return new BackupJob.Describe(
+                backups.store(chain.store()),
+                chain.id(),
+                chain.key().orElseThrow(),
+                descriptions().orElseThrow().next(chain));
     }
 
     /** Whether a job that a worker runs can still lead to something. */
@@ -348,6 +381,7 @@ public record BackupPlan(
                 upload.backup(),
                 upload.volume(),
                 upload.snapshot(),
+                descriptions().map(all -> all.last(chain)),
                 chain.key(),
                 backups.key(chain.terms().key()).rotation(),
                 chain.base(),

@@ -301,7 +301,8 @@ class RecoveryHoldTest {
                                 chain.toString(),
                                 Optional.empty(),
                                 Optional.empty(),
-                                Set.of()));
+                                Set.of(),
+                                Optional.empty()));
     }
 
     /** Its project may have been removed, and the name given to another tenant. */

@@ -7,7 +7,11 @@ import io.mirach.admin.AdminCalls;
 import io.mirach.admin.AdminClient;
 import io.mirach.model.backup.BackupId;
 import io.mirach.model.backup.BackupStore;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
 import java.util.List;
+import java.util.Optional;
+import java.util.StringJoiner;
 import java.util.UUID;
 
 /** Speaks the API's part about backups. It blocks and fails as its {@link AdminClient} does. */
@@ -104,6 +108,36 @@ public final class BackupClient {
 
     public List<UnprotectedView> unprotected() {
         return calls.all(BackupPaths.UNPROTECTED, UnprotectedView.class);
+    }
+
+    /**
+     * The backup that a restore or a standby would take. Empty if the nodes' release is below level
+     * 5.
+     *
+     * @param source a chain's id or a volume's name
+     */
+    public Optional<ChoiceView> choice(
+            String store,
+            String source,
+            Optional<Long> atMs,
+            Optional<Long> number,
+            boolean failBack) {
+        StringJoiner query = new StringJoiner("&", "?", "").setEmptyValue("");
+        atMs.ifPresent(ms -> query.add("until=" + Math.max(0, ms)));
+        number.ifPresent(n -> query.add("number=" + Math.max(0, n)));
+        if (failBack) {
+            query.add("fail-back=true");
+        }
+        AdminCall call = AdminCall.get(filled(BackupPaths.CHOICE, store, source) + query);
+        try {
+            return Optional.of(calls.one(call, ChoiceView.class));
+        } catch (MirachException e) {
+            // The arguments are valid, so the route is unknown.
+            if (e.code() != ErrorCode.INVALID_ARGUMENT) {
+                throw e;
+            }
+            return Optional.empty();
+        }
     }
 
     public RestoreView restore(BackupRestoreRequest request) {

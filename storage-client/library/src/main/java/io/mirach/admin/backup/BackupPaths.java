@@ -23,6 +23,7 @@ public final class BackupPaths {
     public static final String SUMMARY = "/v1/backup-summary";
     public static final String OF_VOLUME = "/v1/volumes/{name}/backups";
     public static final String UNPROTECTED = "/v1/volumes-without-backups";
+    public static final String CHOICE = "/v1/backup-choices/{store}/{source}";
     public static final String RESTORES = "/v1/restores";
     public static final String RESTORE = RESTORES + "/{id}";
     public static final String STANDBYS = "/v1/standbys";

@@ -9,6 +9,7 @@ import java.util.Optional;
  *
  * @param id that of its volume
  * @param problem why it has failed, or why the last try did
+ * @param choice what the source stood for; only in the response that starts the restore
  */
 public record RestoreView(
         long id,
@@ -19,7 +20,46 @@ public record RestoreView(
         long takenAtMs,
         State state,
         Optional<JobProgress> progress,
-        Optional<Problem> problem) {
+        Optional<Problem> problem,
+        Optional<ChoiceView> choice) {
+    /** Without a choice. */
+    public RestoreView(
+            long id,
+            String volume,
+            String project,
+            String store,
+            BackupId backup,
+            long takenAtMs,
+            State state,
+            Optional<JobProgress> progress,
+            Optional<Problem> problem) {
+        this(
+                id,
+                volume,
+                project,
+                store,
+                backup,
+                takenAtMs,
+                state,
+                progress,
+                problem,
+                Optional.empty());
+    }
+
+    public RestoreView with(ChoiceView chosen) {
+        return new RestoreView(
+                id,
+                volume,
+                project,
+                store,
+                backup,
+                takenAtMs,
+                state,
+                progress,
+                problem,
+                Optional.of(chosen));
+    }
+
     /** How far a restore is. */
     public enum State {
         /** Its volume cannot be used yet. */

@@ -2,6 +2,7 @@ package io.mirach.admin.backup;
 
 import io.mirach.model.backup.Problem;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -10,6 +11,7 @@ import java.util.UUID;
  *
  * @param late whether what it holds is older than the source's schedule allows
  * @param problem why the last try to catch up failed
+ * @param choices what the source stood for; only in the response that creates the standby
  */
 public record StandbyView(
         long id,
@@ -18,7 +20,28 @@ public record StandbyView(
         List<Member> volumes,
         boolean late,
         Optional<JobProgress> progress,
-        Optional<Problem> problem) {
+        Optional<Problem> problem,
+        List<ChoiceView> choices) {
+    public StandbyView {
+        choices = Objects.requireNonNullElse(choices, List.of());
+    }
+
+    /** Without choices. */
+    public StandbyView(
+            long id,
+            String store,
+            State state,
+            List<Member> volumes,
+            boolean late,
+            Optional<JobProgress> progress,
+            Optional<Problem> problem) {
+        this(id, store, state, volumes, late, progress, problem, List.of());
+    }
+
+    public StandbyView with(List<ChoiceView> chosen) {
+        return new StandbyView(id, store, state, volumes, late, progress, problem, chosen);
+    }
+
     /** What a standby does. */
     public enum State {
         FOLLOWING,

@@ -1,6 +1,7 @@
 package io.mirach.admin.backup;
 
 import io.mirach.model.backup.Backup;
+import io.mirach.model.backup.ChainRecord;
 import io.mirach.model.backup.Problem;
 import java.util.Optional;
 import java.util.UUID;
@@ -8,8 +9,25 @@ import java.util.UUID;
 /**
  * A chain as a worker finds it in a store, whichever cluster wrote it.
  *
- * @param newest empty if it cannot be read
- * @param problem why not
+ * @param newest the newest backup that can be read
+ * @param problem why the chain, its record or its newest backup cannot be read
+ * @param record empty for a chain that was written below level 5
  */
 public record StoredChainView(
-        UUID id, int backups, Optional<Backup> newest, Optional<Problem> problem) {}
+        UUID id,
+        int backups,
+        Optional<Backup> newest,
+        Optional<Problem> problem,
+        Optional<ChainRecord> record) {
+    /** Without a record. */
+    public StoredChainView(
+            UUID id, int backups, Optional<Backup> newest, Optional<Problem> problem) {
+        this(id, backups, newest, problem, Optional.empty());
+    }
+
+    /** The volume's last name, if it can be read. */
+    public Optional<String> volumeName() {
+        return record.map(own -> own.status().name())
+                .or(() -> newest.map(backup -> backup.volume().name()));
+    }
+}

@@ -168,8 +168,12 @@ public final class BackupReports {
         Optional<Schedule> schedule = backups.scheduleOf(chain.id());
         Optional<String> subject = schedule.map(BackupPlan::subjectOf);
         List<String> chores =
-                plan.chores(chain).keySet().stream()
-                        .map(chore -> BackupPlan.subjectOf(chain, chore))
+                Stream.concat(
+                                plan.chores(chain).keySet().stream()
+                                        .map(chore -> BackupPlan.subjectOf(chain, chore)),
+                                Stream.of(chain)
+                                        .filter(plan::lacksRecord)
+                                        .map(BackupPlan::subjectOfRecord))
                         .toList();
         boolean backingUp =
                 schedule.filter(
@@ -354,7 +358,8 @@ public final class BackupReports {
                 backup.takenAtMs(),
                 over ? ended : RestoreView.State.RUNNING,
                 workers.progress(subject).filter(any -> !over),
-                problem);
+                problem,
+                Optional.empty());
     }
 
     /** The oldest first. */
@@ -383,7 +388,8 @@ public final class BackupReports {
                                                 && isLate(backup.takenAtMs(), backup.rules())),
                 workers.progress(subject).filter(any -> follower.claim().isPresent()),
                 problem(subject)
-                        .or(() -> Promotions.missingVolumes(follower.backups()).map(this::told)));
+                        .or(() -> Promotions.missingVolumes(follower.backups()).map(this::told)),
+                List.of());
     }
 
     private StandbyView.Member member(Follower.Member member) {

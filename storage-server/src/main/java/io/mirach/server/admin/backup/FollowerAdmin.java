@@ -2,8 +2,7 @@ package io.mirach.server.admin.backup;
 
 import io.mirach.admin.backup.BackupRestoreRequest;
 import io.mirach.admin.backup.RestoreView;
-import io.mirach.admin.backup.work.BackupJob;
-import io.mirach.admin.backup.work.Problems;
+import io.mirach.admin.backup.work.Chosen;
 import io.mirach.model.Layout;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Pool;
@@ -14,14 +13,10 @@ import io.mirach.model.backup.SavedVolume;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.metadata.backup.BackupChange;
-import io.mirach.server.metadata.backup.Backups;
-import io.mirach.server.metadata.backup.Chain;
 import io.mirach.server.metadata.backup.Follower;
 import io.mirach.server.metadata.backup.FollowerChanges;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Function;
 
 /** Restores, and what standbys share with them. */
@@ -48,26 +43,13 @@ public final class FollowerAdmin {
                     ErrorCode.NO_SUCH_PROJECT,
                     "there is no project '" + request.project().get() + "'");
         }
-        Optional<Chain> own = ownChain(request, tenant.isPresent());
-        if (tenant.isPresent() && own.isEmpty()) {
-            throw Backups.missing("such backup of '" + request.source() + "'", "mirach backup ls");
-        }
-        Backup backup;
-        try {
-            backup =
-                    desk.ask(
-                            new BackupJob.Find(
-                                    desk.backups().store(request.store()),
-                                    own.map(chain -> chain.id().toString())
-                                            .orElse(request.source()),
-                                    request.atMs(),
-                                    own.flatMap(chain -> number(chain, request))
-                                            .or(request::number),
-                                    Set.of()),
-                            Backup.class);
-        } catch (MirachException e) {
-            throw tenant.isEmpty() ? e : Problems.thrown(desk.reports().told(Problems.of(e)));
-        }
+        Choosing choosing = new Choosing(desk, request.store());
+        Chosen chosen = choosing.choose(request.source(), request.atMs(), request.number());
+        Backup backup = chosen.backup();
+        String name =
+                backup.id().chain().toString().equals(request.source())
+                        ? backup.volume().name()
+                        : request.source();
         Follower follower =
                 follow(
                         request.store(),
@@ -76,61 +58,10 @@ public final class FollowerAdmin {
                                 target(
                                         backup,
                                         Optional.empty(),
-                                        request.name().orElse(backup.volume().name()),
+                                        request.name().orElse(name),
                                         tenant.or(request::project),
                                         request.pool())));
-        return desk.reports().restore(follower);
-    }
-
-    /**
-     * The chain that is meant, if this cluster can tell. A chain that has ended may go on in
-     * another cluster, so the store is asked then; but a tenant gets nothing of other clusters,
-     * whose projects may have the same names.
-     */
-    private Optional<Chain> ownChain(BackupRestoreRequest request, boolean tenant) {
-        return desk.reports()
-                .visibleChains()
-                .filter(chain -> chain.store().equals(request.store()))
-                .filter(
-                        chain ->
-                                chain.id().toString().equals(request.source())
-                                        || (chain.name().equals(request.source())
-                                                && (tenant
-                                                        || (chain.phase() == Chain.Phase.SCHEDULED
-                                                                && chain.split().isEmpty()))))
-                .sorted(
-                        Comparator.comparing(
-                                        (Chain chain) -> chain.phase() == Chain.Phase.SCHEDULED)
-                                .thenComparing(chain -> chain.terms().begunAtMs())
-                                .reversed())
-                .filter(chain -> hasBackup(chain, request.atMs().orElse(Long.MAX_VALUE)))
-                .findFirst();
-    }
-
-    private boolean hasBackup(Chain chain, long untilMs) {
-        return chain.kept().stream().anyMatch(kept -> kept.takenAtMs() <= untilMs)
-                || (chain.terms().begunAtMs() <= untilMs
-                        && desk.backupsOf(chain).stream()
-                                .anyMatch(stored -> stored.takenAtMs() <= untilMs));
-    }
-
-    /** By the log, so that a store that has lost the backup cannot pass off an older one. */
-    private static Optional<Long> number(Chain chain, BackupRestoreRequest request) {
-        if (chain.phase() == Chain.Phase.FROZEN) {
-            return Optional.empty();
-        }
-        return request.number()
-                .map(chain::backup)
-                .or(
-                        () ->
-                                chain.kept().stream()
-                                        .filter(
-                                                kept ->
-                                                        kept.takenAtMs()
-                                                                <= request.atMs()
-                                                                        .orElse(Long.MAX_VALUE))
-                                        .reduce((older, newer) -> newer))
-                .map(Chain.Kept::number);
+        return desk.reports().restore(follower).with(choosing.shown(chosen));
     }
 
     public void cancelRestore(long volume) {

@@ -167,7 +167,8 @@ final class Promotions {
                         held.id().chain().toString(),
                         Optional.empty(),
                         number,
-                        Set.of()),
+                        Set.of(),
+                        Optional.empty()),
                 Backup.class);
     }
 

@@ -4,7 +4,7 @@ import io.mirach.admin.backup.PromoteRequest;
 import io.mirach.admin.backup.PromotionView;
 import io.mirach.admin.backup.StandbyRequest;
 import io.mirach.admin.backup.StandbyView;
-import io.mirach.admin.backup.work.BackupJob;
+import io.mirach.admin.backup.work.Chosen;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
@@ -14,16 +14,12 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.metadata.backup.BackupChange;
 import io.mirach.server.metadata.backup.Backups;
-import io.mirach.server.metadata.backup.Chain;
+import io.mirach.server.metadata.backup.Descriptions;
 import io.mirach.server.metadata.backup.Follower;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.UUID;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** Standbys are created, promoted and stopped. */
 public final class StandbyAdmin {
@@ -40,55 +36,48 @@ public final class StandbyAdmin {
 
     public StandbyView createStandby(StandbyRequest request) {
         BackupStore store = desk.backups().store(request.store());
-        Set<UUID> own =
-                desk.backups().chains().values().stream()
-                        .filter(chain -> request.failBack() && chain.store().equals(store.name()))
-                        .map(Chain::id)
-                        .collect(Collectors.toSet());
-        Backup first =
-                desk.ask(
-                        new BackupJob.Find(
-                                store, request.source(), Optional.empty(), Optional.empty(), own),
-                        Backup.class);
-        Stream<Backup> others =
-                first.others().stream()
-                        .map(
-                                id ->
-                                        desk.ask(
-                                                new BackupJob.Find(
-                                                        store,
-                                                        id.chain().toString(),
-                                                        Optional.empty(),
-                                                        Optional.of(id.number()),
-                                                        Set.of()),
-                                                Backup.class));
+        Choosing choosing = new Choosing(desk, store.name());
+        List<Chosen> set =
+                choosing.withSet(
+                        request.failBack()
+                                ? choosing.forFailBack(request.source())
+                                : choosing.choose(
+                                        request.source(), Optional.empty(), Optional.empty()));
         List<BackupChange.Target> targets = new ArrayList<>();
-        Stream.concat(Stream.of(first), others)
-                .forEach(
-                        backup -> {
-                            String name = request.prefix().orElse("") + backup.volume().name();
-                            targets.add(
-                                    followers.target(
-                                            backup,
-                                            request.failBack()
-                                                    ? oldVolume(backup, name, request.project())
-                                                    : Optional.empty(),
-                                            name,
-                                            request.project(),
-                                            request.pool()));
-                        });
+        for (Chosen each : set) {
+            String name = request.prefix().orElse("") + each.view().volume();
+            targets.add(
+                    followers.target(
+                            each.backup(),
+                            request.failBack()
+                                    ? oldVolume(each, name, request.project())
+                                    : Optional.empty(),
+                            name,
+                            request.project(),
+                            request.pool()));
+        }
         Follower follower = followers.follow(store.name(), true, targets);
-        return desk.reports().standby(follower);
+        return desk.reports().standby(follower).with(set.stream().map(Chosen::view).toList());
     }
 
     /**
-     * The one that the chain's origin is of, or else the one of that name; never another project's.
+     * The one that the chain's origin is of, or that has its identity, or else the one of that
+     * name; never another project's.
      */
-    private Optional<VolumeId> oldVolume(Backup backup, String name, Optional<String> project) {
+    private Optional<VolumeId> oldVolume(Chosen chosen, String name, Optional<String> project) {
         ClusterImage image = desk.leader().readyImage();
+        Backup backup = chosen.backup();
         return backup.terms()
                 .origin()
                 .map(origin -> desk.backups().chains().get(origin.chain()))
+                .or(
+                        () ->
+                                chosen.view()
+                                        .identity()
+                                        .flatMap(
+                                                identity ->
+                                                        Descriptions.newestChain(
+                                                                desk.backups(), identity)))
                 .flatMap(chain -> image.volumes().find(chain.volume()))
                 .filter(Volume::exists)
                 .or(() -> image.volumeNamed(name))

@@ -17,6 +17,8 @@ public enum Parameter {
     DEFERRED(Type.BOOLEAN, 1),
     /** Recover from no replica: the group begins without data. */
     EMPTY(Type.BOOLEAN, 0),
+    /** Only other clusters' backups, as a failback takes them. */
+    FAIL_BACK(Type.BOOLEAN, 0),
     /** Do it although what it removes is still in use, or others cannot be told. */
     FORCE(Type.BOOLEAN, 0),
     /** The node whose replica to recover from; else the one that is furthest. */
@@ -38,6 +40,8 @@ public enum Parameter {
     NAME(Type.TEXT, 0),
     /** Delete it for good, without the trash. */
     NOW(Type.BOOLEAN, 0),
+    /** The backup with this number. */
+    NUMBER(Type.NUMBER, 0),
     /** Where to go on, in bytes. */
     OFFSET(Type.NUMBER, 0),
     /** Only what belongs to this project. */

@@ -67,7 +67,8 @@ final class Parameters {
             case "access" ->
                     path(name, String.class, "`user`, `node`, `gateway`, `client` or `id`.");
             case "policies" -> path(name, String.class, "The backup policy's name.");
-            case "stores" -> path(name, String.class, "The backup store's name.");
+            case "store" -> path(name, String.class, "A volume's name, or a chain's id.");
+            case "stores", "choices" -> path(name, String.class, "The backup store's name.");
             case "chains" -> path(name, UUID.class, "The chain's id.");
             case "backups" -> path(name, long.class, "The backup's number.");
             case "keys" -> path(name, String.class, "The wrapping key's name.");

@@ -365,6 +365,8 @@ public sealed interface BackupChange {
         public long applyTo(Edit edit) {
             if (step instanceof JobStep.Wrapped done) {
                 KeyChanges.wrapped(edit, done);
+            } else if (step instanceof JobStep.Described done) {
+                Descriptions.apply(edit, done);
             } else if (step instanceof JobStep.Uploaded done) {
                 RunChanges.uploaded(edit, done);
             } else if (step instanceof JobStep.Complete done) {

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.model.backup.BackupRule;
+import io.mirach.model.backup.ChainRecord;
 import io.mirach.model.backup.ChainTerms;
 import io.mirach.model.backup.HeldBackup;
 import io.mirach.model.backup.WrappedChainKey;
@@ -23,6 +24,7 @@ import java.util.stream.Stream;
  * The backups of one volume in one store.
  *
  * @param name of the volume, now or at last
+ * @param described its newest record; from level 5 on
  * @param lastNumber that a backup was begun with
  * @param decided the highest number whose manifest the cluster may have written; from level 5 on
  * @param revertedAtMs when the store was found to have backups that the cluster does not remember
@@ -41,6 +43,7 @@ public record Chain(
         String project,
         ChainTerms terms,
         Phase phase,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Described> described,
         Optional<WrappedChainKey> key,
         long lastNumber,
         Optional<Long> decided,
@@ -120,6 +123,11 @@ public record Chain(
         }
     }
 
+    /**
+     * @param stored whether the store has it
+     */
+    public record Described(ChainRecord record, boolean stored) {}
+
     static Chain begun(UUID id, String store, Volume volume, ChainTerms terms) {
         Daily never = new Daily(0, terms.begunAtMs());
         return new Chain(
@@ -130,6 +138,7 @@ public record Chain(
                 volume.project(),
                 terms,
                 Phase.SCHEDULED,
+                Optional.empty(),
                 Optional.empty(),
                 0,
                 Optional.empty(),
@@ -183,6 +192,7 @@ public record Chain(
     static final class Draft {
         String name;
         Phase phase;
+        Optional<Described> described;
         Optional<WrappedChainKey> key;
         long lastNumber;
         Optional<Long> decided;
@@ -200,6 +210,7 @@ public record Chain(
         private Draft(Chain chain) {
             name = chain.name;
             phase = chain.phase;
+            described = chain.described;
             key = chain.key;
             lastNumber = chain.lastNumber;
             decided = chain.decided;
@@ -257,6 +268,7 @@ public record Chain(
                 project,
                 terms,
                 d.phase,
+                d.described,
                 d.key,
                 d.lastNumber,
                 d.decided,

@@ -6,6 +6,7 @@ import io.mirach.model.VolumeId;
 import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.BackupId;
 import io.mirach.model.backup.BackupStore;
+import io.mirach.model.backup.ChainRecord;
 import io.mirach.model.backup.HeldBackup;
 import io.mirach.model.backup.Region;
 import io.mirach.model.backup.WrappedChainKey;
@@ -20,6 +21,7 @@ import java.util.UUID;
 @JsonTypeInfo(use = JsonTypeInfo.Id.SIMPLE_NAME, property = "kind")
 @JsonSubTypes({
     @JsonSubTypes.Type(BackupJob.BackUp.class),
+    @JsonSubTypes.Type(BackupJob.Describe.class),
     @JsonSubTypes.Type(BackupJob.Follow.class),
     @JsonSubTypes.Type(BackupJob.ExchangeMarks.class),
     @JsonSubTypes.Type(BackupJob.MarkReopened.class),
@@ -67,6 +69,7 @@ public sealed interface BackupJob {
     record MarkReopened(BackupStore store, List<BackupId> backups) implements BackupJob {}
 
     /**
+     * @param description empty below level 5
      * @param key empty until the chain has one
      * @param rotation of the wrapping key
      * @param base the previous backup; empty: all is written whole
@@ -78,6 +81,7 @@ public sealed interface BackupJob {
             Backup backup,
             VolumeId volume,
             long snapshot,
+            Optional<Description> description,
             Optional<WrappedChainKey> key,
             int rotation,
             Optional<HeldBackup> base,
@@ -97,6 +101,7 @@ public sealed interface BackupJob {
                     backup,
                     volume,
                     snapshot,
+                    Optional.empty(),
                     key,
                     rotation,
                     base,
@@ -105,6 +110,16 @@ public sealed interface BackupJob {
                     Optional.empty());
         }
     }
+
+    /** Writes a chain's record. */
+    record Describe(BackupStore store, UUID chain, WrappedChainKey key, Description description)
+            implements BackupJob {}
+
+    /**
+     * @param previousAtMs of the chain's last logged record; 0 if it has none
+     * @param lockedUntilMs the latest lock of the chain's backups
+     */
+    record Description(ChainRecord record, long previousAtMs, long lockedUntilMs) {}
 
     /**
      * Restores volumes, or has a standby catch up. Answered with a {@link SourceState}.
@@ -195,14 +210,29 @@ public sealed interface BackupJob {
     /** Answered with {@link BackupView}s. */
     record ListBackups(BackupStore store, UUID chain) implements BackupJob {}
 
-    /** Answered with a {@link Backup}. */
+    /**
+     * Answered with a {@link Chosen}.
+     *
+     * @param own the cluster's own chain of that name
+     */
     record Find(
             BackupStore store,
             String source,
             Optional<Long> atMs,
             Optional<Long> number,
-            Set<UUID> excluded)
-            implements BackupJob {}
+            Set<UUID> excluded,
+            Optional<Candidate> own)
+            implements BackupJob {
+        /** Without a chain of its own. */
+        public Find(
+                BackupStore store,
+                String source,
+                Optional<Long> atMs,
+                Optional<Long> number,
+                Set<UUID> excluded) {
+            this(store, source, atMs, number, excluded, Optional.empty());
+        }
+    }
 
     /**
      * Answered with a {@link WrappedKey}.

@@ -6,6 +6,7 @@ import io.mirach.model.ClusterLevel;
 import io.mirach.model.Epoch;
 import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.BackupId;
+import io.mirach.model.backup.ChainRecord;
 import io.mirach.model.backup.Problem;
 import io.mirach.model.backup.Region;
 import io.mirach.model.backup.Successor;
@@ -22,6 +23,7 @@ import java.util.UUID;
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "step")
 @JsonSubTypes({
     @JsonSubTypes.Type(value = JobStep.Wrapped.class, name = "wrapped"),
+    @JsonSubTypes.Type(value = JobStep.Described.class, name = "described"),
     @JsonSubTypes.Type(value = JobStep.Uploaded.class, name = "uploaded"),
     @JsonSubTypes.Type(value = JobStep.Complete.class, name = "complete"),
     @JsonSubTypes.Type(value = JobStep.Decided.class, name = "decided"),
@@ -42,6 +44,19 @@ public sealed interface JobStep {
 
     /** A chain's first key is logged before it is stored, and only one is ever accepted. */
     record Wrapped(UUID chain, WrappedChainKey key) implements JobStep {}
+
+    /**
+     * A chain's record is logged before it is stored, and again afterwards.
+     *
+     * @param previousAtMs of the record that it follows; 0 for the first
+     */
+    record Described(UUID chain, long previousAtMs, ChainRecord record, boolean stored)
+            implements JobStep {
+        @Override
+        public int level() {
+            return ClusterLevel.CHAIN_RECORDS;
+        }
+    }
 
     record Uploaded(long schedule, long attempt, UUID chain, List<Region> regions)
             implements JobStep {}

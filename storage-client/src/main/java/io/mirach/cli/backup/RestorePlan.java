@@ -1,0 +1,319 @@
+package io.mirach.cli.backup;
+
+import io.mirach.admin.AdminClient;
+import io.mirach.admin.VolumeView;
+import io.mirach.admin.backup.BackupClient;
+import io.mirach.admin.backup.BackupView;
+import io.mirach.admin.backup.ChoiceView;
+import io.mirach.admin.backup.RestoreView;
+import io.mirach.admin.backup.StoredChainView;
+import io.mirach.admin.backup.work.Candidate;
+import io.mirach.cli.Wording;
+import io.mirach.model.Volume;
+import io.mirach.model.backup.Backup;
+import io.mirach.model.backup.BackupId;
+import io.mirach.model.backup.ChainRecord;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** What {@code backup restore --all} restores. All is chosen before anything is started. */
+final class RestorePlan {
+    /** By the volumes' names. */
+    final Map<String, ChoiceView> choices = new TreeMap<>();
+
+    /** The restores of an earlier run, which are not repeated. */
+    final Map<String, RestoreView> earlier = new HashMap<>();
+
+    /** By volume or chain. */
+    final Map<String, MirachException> failures = new LinkedHashMap<>();
+
+    final List<String> warnings = new ArrayList<>();
+
+    private final BackupClient client;
+    private final String store;
+    private final Optional<Long> atMs;
+    private final long untilMs;
+    private final Map<UUID, StoredChainView> chains = new LinkedHashMap<>();
+
+    RestorePlan(AdminClient admin, String store, Optional<Long> atMs) {
+        this.client = new BackupClient(admin);
+        this.store = store;
+        this.atMs = atMs;
+        this.untilMs = atMs.orElse(Long.MAX_VALUE);
+        client.storedChains(store).forEach(chain -> chains.put(chain.id(), chain));
+        Map<String, List<StoredChainView>> volumes = volumes();
+        Map<String, RestoreView> restores = restores(admin);
+        volumes.forEach(
+                (name, own) ->
+                        attempt(
+                                name,
+                                () -> plan(name, own, Optional.ofNullable(restores.get(name)))));
+        alignSets();
+        if (choices.isEmpty() && failures.isEmpty()) {
+            throw BackupListCommand.noneIn(store);
+        }
+    }
+
+    /** One volume that fails does not hold up the others. */
+    void attempt(String volume, Runnable work) {
+        try {
+            work.run();
+        } catch (MirachException e) {
+            fail(volume, e);
+        }
+    }
+
+    /** Throws what all further volumes would meet, too. */
+    void fail(String volume, MirachException e) {
+        if (e.code() == ErrorCode.NO_BACKUP_WORKER || e.code() == ErrorCode.UNREACHABLE) {
+            throw e;
+        }
+        choices.remove(volume);
+        failures.put(volume, e);
+    }
+
+    /** Without those that were first backed up after the time asked for. */
+    private Map<String, List<StoredChainView>> volumes() {
+        Map<String, List<StoredChainView>> volumes = new TreeMap<>();
+        for (StoredChainView chain : chains.values()) {
+            if (chain.newest().isPresent()) {
+                if (chain.newest().get().terms().begunAtMs() <= untilMs) {
+                    volumes.computeIfAbsent(
+                                    chain.volumeName().orElseThrow(), name -> new ArrayList<>())
+                            .add(chain);
+                }
+            } else if (chain.problem().isPresent()) {
+                failures.put(
+                        "chain "
+                                + chain.id()
+                                + chain.volumeName().map(name -> " of " + name).orElse(""),
+                        JobWatch.failure("it cannot be read", chain.problem().get()));
+            } else {
+                chain.volumeName()
+                        .ifPresent(
+                                name ->
+                                        warnings.add(
+                                                "chain "
+                                                        + chain.id()
+                                                        + " of "
+                                                        + name
+                                                        + " has no finished backup"));
+            }
+        }
+        return volumes;
+    }
+
+    /** By the names of the volumes that are still there. */
+    private Map<String, RestoreView> restores(AdminClient admin) {
+        Set<Long> present =
+                admin.volumes().stream()
+                        .filter(volume -> volume.state() != Volume.State.DELETING)
+                        .map(VolumeView::id)
+                        .collect(Collectors.toSet());
+        return client.restores().stream()
+                .filter(
+                        restore ->
+                                restore.store().equals(store)
+                                        && present.contains(restore.id())
+                                        && restore.takenAtMs() <= untilMs)
+                .collect(
+                        Collectors.toMap(
+                                RestoreView::volume, restore -> restore, (older, newer) -> newer));
+    }
+
+    private void plan(String name, List<StoredChainView> own, Optional<RestoreView> restore) {
+        Optional<StoredChainView> restored =
+                own.stream()
+                        .filter(
+                                chain ->
+                                        restore.filter(
+                                                        its ->
+                                                                its.backup()
+                                                                        .chain()
+                                                                        .equals(chain.id()))
+                                                .isPresent())
+                        .findFirst();
+        if (restored.isEmpty()) {
+            choices.put(name, requireComplete(choose(name, own)));
+            return;
+        }
+        RestoreView done = restore.orElseThrow();
+        List<String> notes = new ArrayList<>();
+        try {
+            ChoiceView now = choose(name, own);
+            if (!isSameVolume(now, restored.get())) {
+                // The cluster will refuse it, since the name is taken.
+                choices.put(name, now);
+                return;
+            }
+            if (!now.backup().equals(done.backup())) {
+                notes.add(
+                        "it was restored earlier, and is kept; the store has "
+                                + BackupWording.of(now));
+            }
+        } catch (MirachException e) {
+            if (own.size() > 1 && e.code() != ErrorCode.CONFLICT) {
+                throw e;
+            }
+            // The user may have settled just this, by restoring a chain's id.
+            notes.add("it was restored earlier, and is kept; " + e.getMessage());
+        }
+        earlier.put(name, done);
+        choices.put(
+                name,
+                new ChoiceView(
+                        done.backup(),
+                        done.takenAtMs(),
+                        name,
+                        Optional.empty(),
+                        restored.get().newest().orElseThrow().others(),
+                        true,
+                        notes));
+    }
+
+    /** The restored volume may have backups of its own by now. */
+    private boolean isSameVolume(ChoiceView choice, StoredChainView restored) {
+        UUID chosen = choice.backup().chain();
+        return chosen.equals(restored.id())
+                || Optional.ofNullable(chains.get(chosen))
+                        .flatMap(StoredChainView::record)
+                        .map(ChainRecord::lineage)
+                        .filter(
+                                lineage ->
+                                        lineage.predecessors().contains(restored.id())
+                                                || lineage.restoredFrom()
+                                                        .equals(Optional.of(restored.id())))
+                        .isPresent();
+    }
+
+    private ChoiceView choose(String name, List<StoredChainView> own) {
+        // Without records, a name costs a look at every chain of the store.
+        StoredChainView first = own.get(0);
+        boolean byId = own.size() == 1 && first.record().isEmpty() && first.problem().isEmpty();
+        return client.choice(
+                        store, byId ? first.id().toString() : name, atMs, Optional.empty(), false)
+                .orElseGet(() -> fromListing(name, own, untilMs));
+    }
+
+    /** Releases below level 5 tell no choice in advance. */
+    private ChoiceView fromListing(String name, List<StoredChainView> own, long timeMs) {
+        List<Candidate> all =
+                own.stream()
+                        .map(
+                                chain -> {
+                                    Backup newest = chain.newest().orElseThrow();
+                                    return new Candidate(
+                                            chain.id(),
+                                            name,
+                                            newest.volume().labels().project(),
+                                            newest.terms(),
+                                            newest.takenAtMs(),
+                                            chain.record());
+                                })
+                        .toList();
+        for (Candidate chain : Candidate.choose(name, timeMs, all)) {
+            // A damaged manifest has the time 0, so its restore is tried, and fails.
+            Optional<BackupView> last =
+                    client.storedBackups(store, chain.chain()).stream()
+                            .takeWhile(each -> each.takenAtMs() <= timeMs)
+                            .reduce((older, newer) -> newer);
+            if (last.isPresent()) {
+                return new ChoiceView(
+                        new BackupId(chain.chain(), last.get().number()),
+                        last.get().takenAtMs(),
+                        name,
+                        Optional.empty(),
+                        own.get(all.indexOf(chain)).newest().orElseThrow().others(),
+                        true,
+                        chain.warnings(all));
+            }
+        }
+        throw Candidate.notFound("the store has no backup of '" + name + "' from that time", all);
+    }
+
+    private static ChoiceView requireComplete(ChoiceView choice) {
+        if (!choice.complete()) {
+            throw incomplete(
+                    BackupWording.of(choice) + ": " + String.join("; ", choice.warnings()));
+        }
+        return choice;
+    }
+
+    private static MirachException incomplete(String detail) {
+        return new MirachException(
+                        ErrorCode.CONFLICT,
+                        "its consistency group would not be of one instant: " + detail)
+                .withRemedy(
+                        "choose an earlier instant with --at, or restore the volumes one by one");
+    }
+
+    /** The source may still make backups, so a set goes by its oldest choice. */
+    private void alignSets() {
+        Map<UUID, ChoiceView> byChain = new HashMap<>();
+        choices.values().forEach(choice -> byChain.put(choice.backup().chain(), choice));
+        new TreeMap<>(choices)
+                .forEach(
+                        (name, choice) -> {
+                            long setAtMs = choice.takenAtMs();
+                            for (BackupId member : choice.together()) {
+                                ChoiceView other = byChain.get(member.chain());
+                                if (other == null || other.takenAtMs() == choice.takenAtMs()) {
+                                    continue;
+                                }
+                                if (other.together().stream()
+                                                .anyMatch(
+                                                        id ->
+                                                                id.chain()
+                                                                        .equals(
+                                                                                choice.backup()
+                                                                                        .chain()))
+                                        && !earlier.containsKey(name)) {
+                                    setAtMs = Math.min(setAtMs, other.takenAtMs());
+                                } else if (!earlier.containsKey(name)
+                                        || earlier.containsKey(other.volume())
+                                        || other.takenAtMs() < choice.takenAtMs()) {
+                                    warnings.add(
+                                            "%s was backed up together with %s, but they are restored to different instants"
+                                                    .formatted(name, other.volume()));
+                                }
+                            }
+                            long timeMs = setAtMs;
+                            if (timeMs != choice.takenAtMs()) {
+                                attempt(name, () -> choices.put(name, at(name, choice, timeMs)));
+                            }
+                        });
+    }
+
+    private ChoiceView at(String name, ChoiceView newer, long timeMs) {
+        UUID chain = newer.backup().chain();
+        ChoiceView older =
+                client.choice(store, chain.toString(), Optional.of(timeMs), Optional.empty(), false)
+                        .orElseGet(
+                                () ->
+                                        fromListing(
+                                                name,
+                                                Stream.ofNullable(chains.get(chain)).toList(),
+                                                timeMs));
+        if (older.takenAtMs() != timeMs) {
+            throw incomplete("it has no backup of " + Wording.moment(timeMs));
+        }
+        return older.with(name, newer.warnings())
+                .with(
+                        name,
+                        List.of(
+                                "its newer backup "
+                                        + newer.backup().number()
+                                        + " is skipped, to match its consistency group"));
+    }
+}

@@ -1,0 +1,177 @@
+package io.mirach.cli.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mirach.admin.VolumeView;
+import io.mirach.admin.backup.BackupView;
+import io.mirach.admin.backup.ChoiceView;
+import io.mirach.admin.backup.RestoreView;
+import io.mirach.admin.backup.StoredChainView;
+import io.mirach.cli.CliOnFakeServer;
+import io.mirach.cli.CliRun;
+import io.mirach.cli.CommandProvider;
+import io.mirach.cli.volume.VolumeViews;
+import io.mirach.model.IoLimits;
+import io.mirach.model.VolumeLabels;
+import io.mirach.model.backup.Backup;
+import io.mirach.model.backup.BackupId;
+import io.mirach.model.backup.BackupRule;
+import io.mirach.model.backup.ChainTerms;
+import io.mirach.model.backup.Problem;
+import io.mirach.model.backup.SavedVolume;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class RestoreCommandTest extends CliOnFakeServer {
+    private static final VolumeView VOLUME = VolumeViews.free();
+    private static final String CHAINS = "GET /v1/backup-stores/paris/chains";
+    private static final String CHOICE = "GET /v1/backup-choices/paris/";
+    private static final String RESTORE = "POST /v1/restores";
+
+    @Override
+    protected List<CommandProvider> commands() {
+        return List.of(new BackupCommandProvider());
+    }
+
+    private static UUID chain(String name) {
+        return new UUID(0, name.hashCode());
+    }
+
+    /** It is taken at the time of its number. */
+    private static Backup backup(String name, long number, String... together) {
+        return new Backup(
+                new BackupId(chain(name), number),
+                new ChainTerms(0, 1 << 30, "file-" + "0".repeat(32), false, Optional.empty()),
+                number,
+                new SavedVolume(name, 1 << 20, VolumeLabels.NONE, IoLimits.NONE, false),
+                Stream.of(together).map(other -> new BackupId(chain(other), number)).toList(),
+                List.of(new BackupRule(60_000, 60_000, false)),
+                0,
+                false);
+    }
+
+    private static StoredChainView listed(Backup newest) {
+        return new StoredChainView(newest.id().chain(), 1, Optional.of(newest), Optional.empty());
+    }
+
+    private StoredChainView stored(Backup newest) {
+        server.on(CHOICE + newest.id().chain(), ChoiceView.of(newest));
+        return listed(newest);
+    }
+
+    private static RestoreView done(String volume, String source) {
+        return new RestoreView(
+                VOLUME.id(),
+                volume,
+                "default",
+                "paris",
+                new BackupId(chain(source), 1),
+                1,
+                RestoreView.State.DONE,
+                Optional.empty(),
+                Optional.empty());
+    }
+
+    private CliRun restoreAll(RestoreView... earlier) {
+        server.on("GET /v1/volumes", List.of(VOLUME)).on("GET /v1/restores", List.of(earlier));
+        return run("backup", "restore", "--all", "--from", "paris", "--no-wait");
+    }
+
+    private List<String> ordered() {
+        return server.received().stream()
+                .map(Object::toString)
+                .filter(request -> request.contains("atMs"))
+                .toList();
+    }
+
+    @Test
+    void aRestoreSaysWhatItChose() {
+        server.on(
+                RESTORE,
+                done("copy", "a")
+                        .with(ChoiceView.of(backup("a", 1)).with("a", List.of("mind this"))));
+
+        CliRun run = run("backup", "restore", "paris/a", "copy", "--no-wait");
+        assertThat(run.out()).contains("backup 1", "chain " + chain("a") + " of a");
+        assertThat(run.err()).contains("warning: a: mind this");
+    }
+
+    @Test
+    void theMembersOfASetAreOfOneInstant() {
+        server.on(
+                        CHAINS,
+                        List.of(
+                                stored(backup("a", 1, "b")),
+                                stored(backup("b", 2, "a")),
+                                stored(backup("c", 2))))
+                .on(CHOICE + chain("b") + "?until=1", ChoiceView.of(backup("b", 1, "a")))
+                .on(RESTORE, done("a", "a"));
+
+        assertThat(restoreAll().exitCode()).isZero();
+        assertThat(ordered())
+                .map(request -> request.contains("\"number\":1"))
+                .containsExactly(true, true, false);
+    }
+
+    @Test
+    void anIncompleteSetIsNotRestored() {
+        Backup backup = backup("a", 1, "b");
+        server.on(CHAINS, List.of(listed(backup)))
+                .on(
+                        CHOICE + chain("a"),
+                        new ChoiceView(
+                                backup.id(),
+                                1,
+                                "a",
+                                Optional.empty(),
+                                backup.others(),
+                                false,
+                                List.of()));
+
+        assertThat(restoreAll().err()).contains("one instant", "not restored: a");
+        assertThat(ordered()).isEmpty();
+    }
+
+    @Test
+    void aRerunSkipsOnlyWhatCameFromTheVolumesOwnChain() {
+        server.on(CHAINS, List.of(stored(backup("a", 1)), stored(backup("b", 1))))
+                .refuse(RESTORE, "VOLUME_EXISTS", "it exists", "");
+
+        assertThat(restoreAll(done("a", "a"), done("b", "a")).err()).contains("not restored: b");
+        assertThat(ordered()).hasSize(1);
+    }
+
+    @Test
+    void anOlderReleaseIsAskedForItsLists() {
+        server.on(CHAINS, List.of(listed(backup("a", 2))))
+                .refuse(CHOICE + chain("a"), "INVALID_ARGUMENT", "no such route", "")
+                .on(
+                        CHAINS + "/" + chain("a") + "/backups",
+                        List.of(new BackupView(2, 2, 0, 0, 0, 0, 0, false)))
+                .on(RESTORE, done("a", "a"));
+
+        assertThat(restoreAll().exitCode()).isZero();
+        assertThat(ordered()).singleElement().asString().contains("\"number\":2");
+    }
+
+    @Test
+    void aFailureHoldsUpNoOtherVolume() {
+        StoredChainView bad =
+                new StoredChainView(
+                        chain("c"),
+                        1,
+                        Optional.empty(),
+                        Optional.of(new Problem("BACKUP_DAMAGED", "rotten", "")));
+        server.on(CHAINS, List.of(stored(backup("a", 1)), stored(backup("b", 1)), bad))
+                .refuse(RESTORE, "VOLUME_EXISTS", "it exists", "")
+                .on(RESTORE, done("b", "b"));
+
+        CliRun all = restoreAll();
+        assertThat(all.exitCode()).isNotZero();
+        assertThat(all.out()).contains("as volume b");
+        assertThat(all.err()).contains("not restored: chain " + bad.id() + ", a");
+    }
+}
