@@ -50,7 +50,7 @@ public record ScheduleComparison(Backups before, Backups after, long nowMs) {
                             .grace()
                             .flatMap(grace -> grace.at(nowMs))
                             .ifPresent(grace -> graceEndsMs.add(grace.firstEndMs()));
-                } else if (!old.policies().isEmpty() && successors(chain).findAny().isEmpty()) {
+                } else if (successors(chain).findAny().isEmpty()) {
                     unscheduled.add(chain.name());
                 }
             }
@@ -70,7 +70,8 @@ public record ScheduleComparison(Backups before, Backups after, long nowMs) {
                                                     || next.chains().size() != chains.size());
             if (old.policies().isEmpty() && replaced) {
                 undo.add(command + optionsOf(old.rules()));
-            } else if (successors.stream().anyMatch(next -> next.policies().isEmpty())) {
+            } else if (!old.policies().isEmpty()
+                    && successors.stream().anyMatch(next -> next.policies().isEmpty())) {
                 undo.add(command + " --off");
             }
         }
