@@ -312,7 +312,7 @@ public final class DirectoryStore implements ObjectStore {
     /** An empty mount point must neither take objects nor say that they are missing. */
     private void requireMounted() throws IOException {
         boolean expected = hadIdentity;
-        if (Files.exists(root.resolve(StoreIdentity.NAME))) {
+        if (Files.exists(root.resolve(StoreIdentity.NAME), LinkOption.NOFOLLOW_LINKS)) {
             hadIdentity = true;
         } else if (!Files.readAttributes(root, BasicFileAttributes.class).isDirectory()) {
             throw new IOException("it is not a folder");

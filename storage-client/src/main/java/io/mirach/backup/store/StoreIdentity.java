@@ -68,7 +68,7 @@ public final class StoreIdentity {
                             .getBytes(StandardCharsets.UTF_8);
             store.put(NAME, json, json.length, 0);
         }
-        return new BackupStore(name, address, read(store), true, locks);
+        return new BackupStore(name, address, read(store), true, locks, Optional.empty());
     }
 
     private static boolean locks(ObjectStore store, String test, byte[] bytes, long untilMs) {

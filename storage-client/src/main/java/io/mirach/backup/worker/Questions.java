@@ -6,6 +6,7 @@ import io.mirach.backup.store.StoreIdentity;
 import io.mirach.model.backup.BackupStore;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import java.util.Optional;
 
 /** What the meta leader wants to know of stores and keys. */
 final class Questions {
@@ -23,7 +24,8 @@ final class Questions {
                                                     store.address(),
                                                     id,
                                                     false,
-                                                    false)));
+                                                    false,
+                                                    Optional.empty())));
             return StoreIdentity.probe(
                     shop.unchecked(store.name(), store.address()), store.name(), store.address());
         }

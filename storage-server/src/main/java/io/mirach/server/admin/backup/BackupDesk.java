@@ -11,6 +11,7 @@ import io.mirach.admin.backup.work.WorkView;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.ShellWord;
 import io.mirach.model.Volume;
+import io.mirach.model.backup.BackupId;
 import io.mirach.model.trust.Caller;
 import io.mirach.model.trust.Grant;
 import io.mirach.model.trust.Role;
@@ -161,6 +162,17 @@ public final class BackupDesk {
         return Stream.of(stored)
                 .map(each -> each.damaged() ? each : byNumber.getOrDefault(each.number(), each))
                 .toList();
+    }
+
+    /**
+     * Has a backup verified that could not be opened, which marks it or replaces its key object.
+     */
+    void suspect(Chain chain, long number) {
+        if (!leader.isDryRun()
+                && chain.kept().stream()
+                        .anyMatch(kept -> kept.number() == number && !kept.damaged())) {
+            dispatch.verify(new BackupId(chain.id(), number));
+        }
     }
 
     long change(BackupChange change) {

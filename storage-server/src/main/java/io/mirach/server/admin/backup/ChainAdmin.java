@@ -29,6 +29,7 @@ import io.mirach.server.metadata.backup.Chain;
 import io.mirach.server.metadata.backup.Schedule;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -88,10 +89,21 @@ public final class ChainAdmin {
     }
 
     public Stream<BackupView> storedBackups(String store, UUID chain) {
+        // Only the log knows of damaged parts.
+        Optional<Chain> own =
+                Optional.ofNullable(desk.backups().chains().get(chain))
+                        .filter(known -> known.store().equals(store));
+        Set<Long> damaged = Set.copyOf(own.map(Chain::damaged).orElse(List.of()));
         return Stream.of(
-                desk.ask(
-                        new BackupJob.ListBackups(desk.backups().store(store), chain),
-                        BackupView[].class));
+                        desk.ask(
+                                new BackupJob.ListBackups(desk.backups().store(store), chain),
+                                BackupView[].class))
+                .map(
+                        each ->
+                                damaged.contains(each.number())
+                                        ? BackupReports.view(
+                                                own.orElseThrow().backup(each.number()))
+                                        : each);
     }
 
     public List<ChainView> schedule(BackupScheduleRequest request) {

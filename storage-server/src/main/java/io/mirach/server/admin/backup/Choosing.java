@@ -257,7 +257,19 @@ public final class Choosing {
     }
 
     private Chosen ask(Chain chain, Optional<Long> atMs, Optional<Long> number) {
-        Chosen found = ask(chain.id().toString(), atMs, number, Set.of(), Optional.empty());
+        Chosen found;
+        try {
+            found = ask(chain.id().toString(), atMs, number, Set.of(), Optional.empty());
+        } catch (MirachException e) {
+            // A search by time is repeated by number.
+            if (atMs.isEmpty()
+                    && (e.code() == ErrorCode.BACKUP_DAMAGED
+                            || e.code() == ErrorCode.NO_SUCH_BACKUP)) {
+                number.or(() -> chain.newest().map(Chain.Kept::number))
+                        .ifPresent(wanted -> desk.suspect(chain, wanted));
+            }
+            throw e;
+        }
         // If the chain is gone, the worker takes its id for a name, which any volume can have.
         if (!found.backup().id().chain().equals(chain.id())) {
             throw Candidate.notFound(none(chain.name()), List.of());
