@@ -55,7 +55,7 @@ final class Following {
     SourceState run() throws InterruptedException {
         List<BackupId> present = job.targets().stream().map(BackupJob.Target::backup).toList();
         try {
-            SourceCheck source = new SourceCheck(store);
+            SourceCheck source = new SourceCheck(shop, job, this::chain);
             List<BackupId> wanted =
                     job.standby()
                             ? newestSets(
@@ -67,7 +67,7 @@ final class Following {
                     || !job.targets().stream().allMatch(BackupJob.Target::checked)) {
                 apply(wanted.stream().map(this::manifest).toList());
             }
-            return source.check(job.standby() ? wanted : List.of());
+            return job.standby() ? source.check(wanted) : new SourceState(wanted, false, List.of());
         } catch (MirachException e) {
             if (isFinal(e)) {
                 shop.checked(job.store());

@@ -1,39 +1,78 @@
 package io.mirach.backup.worker;
 
+import io.mirach.admin.backup.StoredChainView;
+import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.admin.backup.work.Problems;
 import io.mirach.admin.backup.work.SourceState;
+import io.mirach.backup.chain.ChainRecords;
 import io.mirach.backup.chain.Marks;
 import io.mirach.backup.chain.StoredChain;
 import io.mirach.backup.store.ObjectStore;
+import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.BackupId;
+import io.mirach.model.backup.ChainRecord;
 import io.mirach.model.backup.Successor;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.Function;
 
 /** Looks in the store for data of a standby's source that the standby lacks. For one job. */
 final class SourceCheck {
+    private final Workshop shop;
+    private final BackupJob.Follow job;
+    private final Function<UUID, StoredChain> chains;
     private final ObjectStore store;
     private final Map<UUID, List<Long>> listed = new HashMap<>();
     private final List<String> doubts = new ArrayList<>();
 
-    SourceCheck(ObjectStore store) {
-        this.store = store;
+    SourceCheck(Workshop shop, BackupJob.Follow job, Function<UUID, StoredChain> chains) {
+        this.shop = shop;
+        this.job = job;
+        this.chains = chains;
+        this.store = shop.unchecked(job.store().name(), job.store().address());
     }
 
     /**
      * Each chain is listed once, so a backup that arrives later is not taken for an incomplete one.
      */
     List<Long> numbers(UUID chain) {
-        return listed.computeIfAbsent(chain, same -> StoredChain.numbers(store, chain));
+        return listed.computeIfAbsent(
+                chain,
+                same -> {
+                    // With the receipts, a lost manifest fails the job instead of passing for one
+                    // that was never written.
+                    Set<Long> all =
+                            new TreeSet<>(
+                                    job.promoting()
+                                            ? StoredChain.published(store, chain)
+                                            : List.of());
+                    all.addAll(StoredChain.numbers(store, chain));
+                    return List.copyOf(all);
+                });
     }
 
     /** Fails if the volumes' newest data is where the standby cannot follow. */
     SourceState check(List<BackupId> held) {
-        held.forEach(this::checkMarks);
+        ChainRecords records = shop.records(job.store(), job.promoting());
+        List<Backup> unrecorded = new ArrayList<>();
+        for (BackupId id : held) {
+            checkMarks(id);
+            checkLinks(id, records.after(id.chain()));
+            if (job.promoting() && !checkRecord(id, held)) {
+                unrecorded.add(header(id));
+            }
+        }
+        if (!unrecorded.isEmpty()) {
+            checkNames(unrecorded);
+        }
         boolean incomplete =
                 held.stream()
                         .anyMatch(
@@ -60,5 +99,94 @@ final class SourceCheck {
             }
             doubts.add(promoted);
         }
+    }
+
+    /** A chain that began before the held backup is a branch, not the continuation. */
+    private void checkLinks(BackupId held, List<ChainRecords.Link> links) {
+        long takenAtMs = links.isEmpty() ? 0 : header(held).takenAtMs();
+        for (ChainRecords.Link link : links) {
+            if (link.begunAtMs() < takenAtMs) {
+                continue;
+            }
+            try {
+                if (ChainRecords.newest(chains.apply(link.chain()))
+                        .filter(record -> !record.lineage().predecessors().contains(held.chain()))
+                        .isPresent()) {
+                    // It is of a restored copy, or of another volume that took the name.
+                    continue;
+                }
+            } catch (MirachException e) {
+                if (e.code() == ErrorCode.STORE_FAILED) {
+                    throw e;
+                }
+                continued(
+                        link.chain(),
+                        "the source may continue in chain "
+                                + link.chain()
+                                + ", which cannot be opened: "
+                                + e.getMessage());
+                continue;
+            }
+            continued(link.chain(), "the source continues in the new chain " + link.chain());
+        }
+    }
+
+    private void continued(UUID chain, String how) {
+        if (!numbers(chain).isEmpty()) {
+            throw Problems.thrown(Problems.stalled(how));
+        }
+        doubts.add(how + "; it has no backup yet");
+    }
+
+    /** False if the chain has no record. */
+    private boolean checkRecord(BackupId held, List<BackupId> set) {
+        StoredChain chain = chains.apply(held.chain());
+        Optional<ChainRecord.Status> status;
+        try {
+            status = ChainRecords.newest(chain).map(ChainRecord::status);
+        } catch (MirachException e) {
+            if (e.code() != ErrorCode.BACKUP_DAMAGED) {
+                throw e;
+            }
+            doubts.add("the source's state is unknown: " + e.getMessage());
+            return true;
+        }
+        if (status.flatMap(ChainRecord.Status::end).isPresent()) {
+            doubts.add("the source has ended its chain of " + status.orElseThrow().name());
+        }
+        if (!set.stream()
+                .map(BackupId::chain)
+                .toList()
+                .containsAll(status.map(ChainRecord.Status::together).orElse(List.of()))) {
+            doubts.add("the source's consistency group has gained a chain since this backup");
+        }
+        return status.isPresent();
+    }
+
+    /**
+     * A source below level 5 links no chains, so only a name shows that it may have begun a new
+     * one.
+     */
+    private void checkNames(List<Backup> held) {
+        for (StoredChainView other :
+                shop.catalog(job.store()).chains(Optional.empty(), Integer.MAX_VALUE)) {
+            if (other.newest()
+                    .filter(newest -> held.stream().anyMatch(own -> mayContinue(newest, own)))
+                    .isPresent()) {
+                continued(
+                        other.id(), "the store has a newer chain of the same name: " + other.id());
+            }
+        }
+    }
+
+    private static boolean mayContinue(Backup other, Backup held) {
+        return !other.id().chain().equals(held.id().chain())
+                && other.terms().begunAtMs() > held.takenAtMs()
+                && other.volume().name().equals(held.volume().name())
+                && other.volume().labels().project().equals(held.volume().labels().project());
+    }
+
+    private Backup header(BackupId id) {
+        return chains.apply(id.chain()).manifest(id.number()).backup();
     }
 }

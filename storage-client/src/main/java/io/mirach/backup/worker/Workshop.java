@@ -2,6 +2,7 @@ package io.mirach.backup.worker;
 
 import io.mirach.backup.BackupSettings;
 import io.mirach.backup.chain.Catalog;
+import io.mirach.backup.chain.ChainRecords;
 import io.mirach.backup.chain.Pace;
 import io.mirach.backup.chain.StoredChain;
 import io.mirach.backup.chain.Upload;
@@ -13,7 +14,9 @@ import io.mirach.client.MirachClientConfig;
 import io.mirach.client.MirachClients;
 import io.mirach.model.backup.BackupStore;
 import io.mirach.model.trust.Sha256;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.transfer.VolumeConnection;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -23,13 +26,18 @@ import java.util.concurrent.ConcurrentHashMap;
 /** What the jobs of a worker share. A simulation overrides its I/O. Thread-safe; blocks. */
 class Workshop implements AutoCloseable {
 
+    private static final long LISTING_NANOS = Duration.ofSeconds(10).toNanos();
+
     private record Place(String name, String address) {}
+
+    private record Listing(long atNanos, ChainRecords records) {}
 
     private final BackupSettings settings;
     private final MirachClientConfig clientConfig;
     private final Pace pace;
     private final Map<Place, ObjectStore> stores = new ConcurrentHashMap<>();
     private final Map<BackupStore, Catalog> catalogs = new ConcurrentHashMap<>();
+    private final Map<BackupStore, Listing> listings = new ConcurrentHashMap<>();
     private final Map<UUID, Long> keysLockedUntilMs = new ConcurrentHashMap<>();
     // Guarded by this. A worker that never gets a job does not connect.
     private Optional<CompletableFuture<MirachClient>> client = Optional.empty();
@@ -66,6 +74,22 @@ class Workshop implements AutoCloseable {
         ObjectStore objects = unchecked(store.name(), store.address());
         StoreIdentity.requireReadable(objects, Optional.of(store));
         return catalogs.computeIfAbsent(store, same -> new Catalog(objects, keys()));
+    }
+
+    /**
+     * Unless it must be fresh, the polls of all standbys share a listing, which grows with the
+     * store.
+     */
+    ChainRecords records(BackupStore store, boolean fresh) {
+        Listing last = listings.get(store);
+        if (fresh || last == null || Scheduler.nanoTime() - last.atNanos() > LISTING_NANOS) {
+            last =
+                    new Listing(
+                            Scheduler.nanoTime(),
+                            ChainRecords.of(unchecked(store.name(), store.address())));
+            listings.put(store, last);
+        }
+        return last.records();
     }
 
     void lockKeys(StoredChain chain, long untilMs) {

@@ -170,9 +170,15 @@ final class StandbyCommands {
         @Option(
                 names = "--fail-back",
                 description =
-                        "Overwrite the volumes that already exist in this cluster. Snapshots"
+                        "Overwrite this cluster's earlier copies of the volumes. Snapshots"
                                 + " preserve their previous content.")
         boolean failBack;
+
+        @Option(
+                names = "--match-names",
+                description =
+                        "With --fail-back: also overwrite volumes of the same names that are not known to be such copies.")
+        boolean matchNames;
 
         @Option(
                 names = "--no-wait",
@@ -193,7 +199,8 @@ final class StandbyCommands {
                                     prefix,
                                     project,
                                     pool,
-                                    failBack));
+                                    failBack,
+                                    matchNames));
         }
 
         @Override

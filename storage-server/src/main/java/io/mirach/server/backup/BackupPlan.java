@@ -423,7 +423,8 @@ public record BackupPlan(
                                                                                 .id(),
                                                                         member.content().checked(),
                                                                         member.content().base()))
-                                                .toList())));
+                                                .toList(),
+                                        false)));
     }
 
     /** Those that are due, each with its number. */

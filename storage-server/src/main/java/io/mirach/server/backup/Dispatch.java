@@ -130,15 +130,7 @@ public final class Dispatch {
                                                 .orElseGet(
                                                         () ->
                                                                 CompletableFuture.completedFuture(
-                                                                        due.job()
-                                                                                .get()
-                                                                                .map(
-                                                                                        job ->
-                                                                                                new WorkView
-                                                                                                        .Given(
-                                                                                                        due
-                                                                                                                .id(),
-                                                                                                        job)))))
+                                                                        given(due))))
                         .toList();
         return CompletableFuture.allOf(coming.toArray(CompletableFuture[]::new))
                 .thenApply(
@@ -154,6 +146,18 @@ public final class Dispatch {
             due.addAll(new KeySurveys(plan.backups(), workers()).due());
         }
         return due;
+    }
+
+    private Optional<WorkView.Given> given(BackupPlan.Due due) {
+        return due.job()
+                .get()
+                .map(
+                        job ->
+                                job instanceof BackupJob.Follow poll
+                                                && workers().isAwaited(due.id().subject())
+                                        ? poll.forPromotion()
+                                        : job)
+                .map(job -> new WorkView.Given(due.id(), job));
     }
 
     /** Takes the snapshots, or gives out the next attempt once they are taken. */

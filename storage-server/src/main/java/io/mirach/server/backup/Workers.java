@@ -32,6 +32,7 @@ public final class Workers {
     private static final long SILENCE_MS = 30_000;
     private static final long FIRST_RETRY_MS = 1_000;
     private static final long LAST_RETRY_MS = 60_000;
+    private static final long REPEAT_MS = 3_000;
     private static final long REMEMBER_MS = 3_600_000;
     // More than the HTTP server lets wait, which shares its places among callers.
     private static final int MAX_QUESTIONS = 1024;
@@ -75,7 +76,10 @@ public final class Workers {
             AtomicBoolean given,
             CompletableFuture<String> answer) {}
 
+    private record Kept(long atMs, CompletableFuture<String> job) {}
+
     private final LongSupplier monotonicMs;
+    private final Map<String, Kept> kept = new HashMap<>();
     private final Map<String, Heard> heard = new TreeMap<>();
     private final Map<String, Outcome> outcomes = new HashMap<>();
     private final Map<String, Long> pickedAtMs = new HashMap<>();
@@ -141,9 +145,19 @@ public final class Workers {
         return await("question/" + Scheduler.randomId(), Optional.of(question), worker);
     }
 
-    /** Completes when a job of that subject ends that begins after now. */
-    public CompletableFuture<String> nextJob(String subject) {
-        return await(subject, Optional.empty(), Optional.empty());
+    /** Completes when a job of that subject ends that begins after now, or was just kept. */
+    public synchronized CompletableFuture<String> nextJob(String subject) {
+        kept.values().stream()
+                .filter(each -> monotonicMs.getAsLong() - each.atMs() > REPEAT_MS)
+                .forEach(each -> each.job().cancel(false));
+        kept.values().removeIf(each -> each.job().isDone());
+        Kept last = kept.remove(subject);
+        return last != null ? last.job() : await(subject, Optional.empty(), Optional.empty());
+    }
+
+    /** For the immediate retry of a request, which could otherwise never outwait a long job. */
+    public synchronized void keep(String subject, CompletableFuture<String> job) {
+        kept.put(subject, new Kept(monotonicMs.getAsLong(), job));
     }
 
     private synchronized CompletableFuture<String> await(
@@ -294,6 +308,10 @@ public final class Workers {
 
     private Stream<Awaited> awaiting(String subject) {
         return awaited.stream().filter(each -> each.subject().equals(subject));
+    }
+
+    synchronized boolean isAwaited(String subject) {
+        return awaiting(subject).findAny().isPresent();
     }
 
     private Set<String> failedAt(String subject) {

@@ -78,6 +78,17 @@ class WorkersTest {
     }
 
     @Test
+    void onlyAnImmediateRetryGoesByTheJobOfTheRequestBefore() {
+        CompletableFuture<String> first = workers.nextJob("follower/1");
+        workers.keep("follower/1", first);
+        assertThat(workers.nextJob("follower/1")).isSameAs(first);
+
+        workers.keep("follower/1", first);
+        nowMs.addAndGet(10_000);
+        assertThat(workers.nextJob("follower/1")).isNotSameAs(first);
+    }
+
+    @Test
     void theLanesOfManyStoresDoNotAddUp() {
         BackupPlan.Due[] all =
                 IntStream.range(0, 200)

@@ -14,6 +14,8 @@ import java.util.Optional;
  * @param project of new volumes; else as in the backups
  * @param pool of new volumes; else as in the backups
  * @param failBack use the volumes that are here already. Their content is kept as snapshots
+ * @param matchNames for a failback: also use a volume of the same name that is not known to be a
+ *     copy of the source
  */
 public record StandbyRequest(
         String store,
@@ -21,7 +23,8 @@ public record StandbyRequest(
         Optional<String> prefix,
         Optional<String> project,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> pool,
-        Boolean failBack) {
+        Boolean failBack,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) Boolean matchNames) {
     public StandbyRequest {
         VolumeName.check(store);
         VolumeName.check(source);
@@ -29,5 +32,20 @@ public record StandbyRequest(
         project.ifPresent(VolumeName::check);
         pool.ifPresent(named -> Pool.checkName("pool", named));
         failBack = Objects.requireNonNullElse(failBack, false);
+        matchNames = Objects.requireNonNullElse(matchNames, false);
+        if (matchNames && !failBack) {
+            throw new IllegalArgumentException("only a failback can match names");
+        }
+    }
+
+    /** A failback pairs volumes only by their identity. */
+    public StandbyRequest(
+            String store,
+            String source,
+            Optional<String> prefix,
+            Optional<String> project,
+            Optional<String> pool,
+            Boolean failBack) {
+        this(store, source, prefix, project, pool, failBack, false);
     }
 }

@@ -50,6 +50,7 @@ final class CatchUp {
         // Every worker gets a try, whatever failed before.
         desk.workers().forget(subject);
         CompletableFuture<String> job = desk.workers().nextJob(subject);
+        boolean kept = false;
         try {
             desk.workers().alive().forEach(worker -> probes.put(worker, probe(worker)));
             int seconds = 0;
@@ -63,6 +64,8 @@ final class CatchUp {
                 if (isUnreachable()) {
                     return Optional.empty();
                 }
+                desk.workers().keep(subject, job);
+                kept = true;
                 throw notReady();
             }
             try {
@@ -84,7 +87,9 @@ final class CatchUp {
                 return Optional.empty();
             }
         } finally {
-            job.cancel(false);
+            if (!kept) {
+                job.cancel(false);
+            }
             probes.values().forEach(probe -> probe.cancel(false));
         }
     }

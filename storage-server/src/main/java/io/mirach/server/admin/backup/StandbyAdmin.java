@@ -5,20 +5,17 @@ import io.mirach.admin.backup.PromotionView;
 import io.mirach.admin.backup.StandbyRequest;
 import io.mirach.admin.backup.StandbyView;
 import io.mirach.admin.backup.work.Chosen;
-import io.mirach.model.ClusterImage;
-import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
-import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.BackupStore;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.server.metadata.backup.BackupChange;
 import io.mirach.server.metadata.backup.Backups;
-import io.mirach.server.metadata.backup.Descriptions;
 import io.mirach.server.metadata.backup.Follower;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /** Standbys are created, promoted and stopped. */
@@ -50,42 +47,22 @@ public final class StandbyAdmin {
                     followers.target(
                             each.backup(),
                             request.failBack()
-                                    ? oldVolume(each, name, request.project())
+                                    ? new Pairing(desk, request, each).volumeFor(name)
                                     : Optional.empty(),
                             name,
                             request.project(),
                             request.pool()));
         }
+        List<VolumeId> paired =
+                targets.stream().flatMap(target -> target.existing().stream()).toList();
+        if (Set.copyOf(paired).size() < paired.size()) {
+            throw new MirachException(
+                            ErrorCode.CONFLICT,
+                            "two of the source's volumes would overwrite the same volume")
+                    .withRemedy("create new volumes with --prefix, without --fail-back");
+        }
         Follower follower = followers.follow(store.name(), true, targets);
         return desk.reports().standby(follower).with(set.stream().map(Chosen::view).toList());
-    }
-
-    /**
-     * The one that the chain's origin is of, or that has its identity, or else the one of that
-     * name; never another project's.
-     */
-    private Optional<VolumeId> oldVolume(Chosen chosen, String name, Optional<String> project) {
-        ClusterImage image = desk.leader().readyImage();
-        Backup backup = chosen.backup();
-        return backup.terms()
-                .origin()
-                .map(origin -> desk.backups().chains().get(origin.chain()))
-                .or(
-                        () ->
-                                chosen.view()
-                                        .identity()
-                                        .flatMap(
-                                                identity ->
-                                                        Descriptions.newestChain(
-                                                                desk.backups(), identity)))
-                .flatMap(chain -> image.volumes().find(chain.volume()))
-                .filter(Volume::exists)
-                .or(() -> image.volumeNamed(name))
-                .filter(
-                        volume ->
-                                volume.project()
-                                        .equals(project.orElse(backup.volume().labels().project())))
-                .map(Volume::id);
     }
 
     private Follower standby(long id) {

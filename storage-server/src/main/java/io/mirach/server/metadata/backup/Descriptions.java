@@ -64,19 +64,6 @@ public record Descriptions(Backups backups, ClusterImage image, long nowMs) {
                 || logged(chain).filter(record -> record.mentions(name)).isPresent();
     }
 
-    /** Of the volume with that identity. */
-    public static Optional<Chain> newestChain(Backups backups, UUID identity) {
-        return backups.chains().values().stream()
-                .filter(
-                        chain ->
-                                logged(chain)
-                                        .filter(
-                                                record ->
-                                                        record.lineage().volume().equals(identity))
-                                        .isPresent())
-                .max(Comparator.comparingLong(chain -> chain.terms().begunAtMs()));
-    }
-
     public Candidate candidate(Chain chain) {
         return new Candidate(
                 chain.id(),

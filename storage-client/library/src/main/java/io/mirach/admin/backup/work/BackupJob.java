@@ -125,10 +125,24 @@ public sealed interface BackupJob {
      * Restores volumes, or has a standby catch up. Answered with a {@link SourceState}.
      *
      * @param attempt the last one
+     * @param promoting whether a promotion waits for it, so that it checks the source thoroughly
      */
     record Follow(
-            BackupStore store, long follower, long attempt, boolean standby, List<Target> targets)
-            implements BackupJob {}
+            BackupStore store,
+            long follower,
+            long attempt,
+            boolean standby,
+            List<Target> targets,
+            Boolean promoting)
+            implements BackupJob {
+        public Follow {
+            promoting = Objects.requireNonNullElse(promoting, false);
+        }
+
+        public Follow forPromotion() {
+            return new Follow(store, follower, attempt, standby, targets, true);
+        }
+    }
 
     /**
      * @param backup the one to restore; for a standby, the oldest that will do

@@ -224,6 +224,7 @@ final class BackedUpVolume {
                         Optional.of(STANDBY_PREFIX),
                         Optional.empty(),
                         Optional.empty(),
+                        false,
                         false);
         await(
                 "the standby to hold a backup",
