@@ -78,15 +78,21 @@ final class Search {
             warnings.add(
                     "the store has a later chain of this volume; see 'mirach backup ls --from STORE'");
         }
+        String name =
+                byId.isEmpty() ? source : chain.view().volumeName().orElse(backup.volume().name());
+        if (!name.equals(backup.volume().name())) {
+            warnings.add(
+                    "the volume was named '"
+                            + backup.volume().name()
+                            + "' when this backup was taken");
+        }
         boolean complete = isComplete(backup, chain.record());
         return new Chosen(
                 backup,
                 new ChoiceView(
                         backup.id(),
                         backup.takenAtMs(),
-                        byId.isEmpty()
-                                ? source
-                                : chain.view().volumeName().orElse(backup.volume().name()),
+                        name,
                         chain.record().map(record -> record.lineage().volume()),
                         backup.others(),
                         complete,
@@ -185,6 +191,17 @@ final class Search {
             Optional<Backup> backup = in(chain.chain());
             if (backup.isPresent()) {
                 warnings.addAll(chain.warnings(all));
+                records.after(chain.chain()).stream()
+                        .filter(
+                                link ->
+                                        link.begunAtMs() <= untilMs
+                                                && reader(link.chain()).isEmpty())
+                        .forEach(
+                                link ->
+                                        warnings.add(
+                                                "the later chain "
+                                                        + link.chain()
+                                                        + " has no backup in the store"));
                 return backup.get();
             }
             if (number.isPresent()) {

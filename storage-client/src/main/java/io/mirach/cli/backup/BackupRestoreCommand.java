@@ -7,6 +7,7 @@ import io.mirach.admin.backup.BackupCalls;
 import io.mirach.admin.backup.BackupClient;
 import io.mirach.admin.backup.BackupPaths;
 import io.mirach.admin.backup.BackupRestoreRequest;
+import io.mirach.admin.backup.ChainView;
 import io.mirach.admin.backup.ChoiceView;
 import io.mirach.admin.backup.RestoreView;
 import io.mirach.admin.backup.StoredChainView;
@@ -31,6 +32,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.UUID;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -171,6 +173,9 @@ final class BackupRestoreCommand extends ChangeCommand {
                     store.catalog()
                             .choose(source().name(), atMs, number, Set.of(), Optional.empty());
             Backup backup = chosen.backup();
+            if (!Arguments.isAddress(store())) {
+                requireNotRenamed(backup.id().chain());
+            }
             warn(chosen.view());
             String what =
                     "backup %s of %s to %s, %s%s"
@@ -186,6 +191,19 @@ final class BackupRestoreCommand extends ChangeCommand {
                             ? "would restore " + what + "; nothing is changed (--dry-run)"
                             : "restored " + what + restore.write(store, backup));
             out.flush();
+        }
+    }
+
+    /** The cluster knows of renames that have not reached the store. */
+    private void requireNotRenamed(UUID chosen) {
+        for (ChainView chain : new BackupClient(api.client()).chains()) {
+            if (chain.id().equals(chosen) && !source().means(chain)) {
+                throw new MirachException(
+                                ErrorCode.CONFLICT,
+                                "the store has chain %s as '%s', but that volume was renamed to %s"
+                                        .formatted(chosen, source().name(), chain.volume()))
+                        .withRemedy("give a chain's id; see 'mirach backup ls'");
+            }
         }
     }
 
