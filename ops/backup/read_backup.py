@@ -52,9 +52,9 @@ def chain_key(chain: Path, key_file: Path) -> bytes:
     raise UnreadableError(f"{key_file} unwraps none of {chain / 'keys'}")
 
 
-def frames(chain: Path, key: bytes, path: str) -> Iterator[bytes]:
-    name = f"{chain.name}/{path}"
-    sealed = (chain / path).read_bytes()
+def frames(chain: Path, key: bytes, path: str, top: str = "") -> Iterator[bytes]:
+    name = f"{top}{chain.name}/{path}"
+    sealed = (chain.parent / name).read_bytes()
     try:
         magic, version, salt = struct.unpack_from(">8sI32s", sealed)
         if magic != b"MIRACHOB":
@@ -104,6 +104,23 @@ def restore(chain: Path, key: bytes, manifest: dict[str, Any], image: BinaryIO) 
     os.fsync(image.fileno())
 
 
+def newest_number(chain: Path) -> int:
+    """A lost manifest counts, so that an older backup does not pass for the newest."""
+    receipts = chain / "published"
+    return max(numbers(chain / "backups") + (numbers(receipts) if receipts.is_dir() else []), default=1)
+
+
+def newest_record(chain: Path, key: bytes) -> dict[str, Any]:
+    names = [file.name for file in chain.parent.glob(f"records/{chain.name}/[0-9]*-*")]
+    try:
+        if names:
+            newest = max(names, key=lambda name: (len(name), name))
+            return dict(json.loads(b"".join(frames(chain, key, newest, "records/"))))
+    except (UnreadableError, OSError) as error:
+        print(f"warning: the volume's last name is unknown: {error}", file=sys.stderr)
+    return {}
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("chain", type=Path, help="the chain's folder in the store")
@@ -113,10 +130,13 @@ def main() -> None:
     args = parser.parse_args()
     chain = args.chain.resolve()
     key = chain_key(chain, args.key_file)
-    number = max(numbers(chain / "backups"), default=1) if args.number is None else args.number
+    number = newest_number(chain) if args.number is None else args.number
     manifest = json.loads(b"".join(frames(chain, key, f"backups/{number}")))
+    record = newest_record(chain, key)
+    for link in sorted(chain.parent.glob(f"records/*/after-*-{chain.name}")):
+        print(f"warning: chain {link.parent.name} continues this volume, or took its name", file=sys.stderr)
     if args.image is None:
-        print(json.dumps(manifest, indent=2))
+        print(json.dumps({**manifest, "record": record}, indent=2))
         return
     os.umask(0o077)
     with args.image.open("x+b") as image:
@@ -125,6 +145,8 @@ def main() -> None:
         except BaseException:
             args.image.unlink()
             raise
+    name = record.get("status", manifest["backup"]["volume"])["name"]
+    print(f"restored backup {number} of volume {name}")
 
 
 if __name__ == "__main__":

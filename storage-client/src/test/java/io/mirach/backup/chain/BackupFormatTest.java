@@ -3,11 +3,13 @@ package io.mirach.backup.chain;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mirach.backup.BackupSettings;
 import io.mirach.backup.key.KeyFiles;
 import io.mirach.backup.store.DirectoryStore;
 import io.mirach.backup.store.ObjectStore;
 import io.mirach.backup.store.StoreIdentity;
 import io.mirach.model.backup.Backup;
+import io.mirach.model.backup.ChainRecord;
 import io.mirach.model.trust.Sha256;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -17,8 +19,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -72,7 +77,7 @@ class BackupFormatTest {
 
     @Test
     void pythonRestoresTheSample() throws IOException, InterruptedException {
-        assertThat(python(SAMPLE, SAMPLE, 0)).isEmpty();
+        assertThat(python(SAMPLE, SAMPLE, 0)).isEqualTo("restored backup 2 of volume disk\n");
         assertThat(Sha256.of(Files.readAllBytes(image()))).isEqualTo(sha256OfSample());
     }
 
@@ -94,6 +99,35 @@ class BackupFormatTest {
         Files.write(file, Arrays.copyOf(Files.readAllBytes(file), 200));
         assertThat(python(folder, folder, 1)).isEqualTo("error: " + part + " is damaged\n");
         assertThat(image()).doesNotExist();
+    }
+
+    @Test
+    void pythonReadsRecordsAndMissesALostManifest() throws IOException, InterruptedException {
+        Source source = history(folder);
+        UUID id = source.chain.id();
+        Path store = folder.resolve("store");
+        try (ObjectStore objects =
+                BackupSettings.ofEnvironment(Optional.empty(), Map.of())
+                        .open("store", store.toString())) {
+            StoredChain chain = new StoredChain(objects, id, source.key);
+            ChainRecords.put(
+                    chain,
+                    new ChainRecord(
+                            99,
+                            new ChainRecord.Lineage(id, id, 0, List.of(), Optional.empty()),
+                            new ChainRecord.Status(
+                                    "renamed", true, Optional.of(1L), Optional.empty(), List.of()),
+                            99,
+                            List.of(),
+                            List.of()),
+                    0);
+            chain.putReceipt(source.kept.get(2L).backup());
+        }
+        assertThat(python(folder, folder, 0)).isEqualTo("restored backup 2 of volume renamed\n");
+
+        Files.delete(image());
+        Files.delete(store.resolve(source.chain.names.manifest(2)));
+        assertThat(python(folder, folder, 1)).contains("backups/2");
     }
 
     private Path image() {
