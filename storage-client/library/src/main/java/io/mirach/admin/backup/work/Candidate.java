@@ -157,9 +157,10 @@ public record Candidate(
         if (its.status().named()) {
             return false;
         }
-        return own.namedAtMs() > 0 && its.namedAtMs() > 0
-                ? own.namedAtMs() > its.namedAtMs()
-                : own.formerNames().isEmpty() && its.formerNames().isEmpty() && beganAfter(other);
+        if (own.namedAtMs() > 0 && its.namedAtMs() > 0) {
+            return own.namedAtMs() > its.namedAtMs();
+        }
+        return own.formerNames().isEmpty() && its.formerNames().isEmpty() && beganAfter(other);
     }
 
     /** For a user who got this chain by its name. */
