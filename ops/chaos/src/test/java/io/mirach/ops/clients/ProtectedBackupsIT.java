@@ -223,6 +223,7 @@ class ProtectedBackupsIT {
     private void lockedBackupsOutliveTheWorkersCredentials() {
         List<ObjectVersion> locked = new ArrayList<>(versions(chainOf("files") + "/"));
         locked.addAll(versions("store.json"));
+        locked.addAll(versions("records/" + chainOf("files") + "/"));
         locked.removeIf(version -> version.key().contains("/garbage/"));
         assertThat(locked).hasSizeGreaterThanOrEqualTo(7);
         for (ObjectVersion version : locked) {

@@ -270,6 +270,8 @@ final class Orders {
             for (BackupId backup : listed) {
                 ChainNames names = new ChainNames(backup.chain());
                 named.addAll(List.of(names.key(1), names.manifest(backup.number())));
+                named.add(names.receipt(backup.number()));
+                named.addAll(store.list(names.records()));
                 for (Region region :
                         StoredChain.open(store, backup.chain(), keys)
                                 .manifest(backup.number())
