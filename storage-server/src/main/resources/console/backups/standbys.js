@@ -52,8 +52,14 @@ const promote = ({ id, volumes }) =>
       verb: "Promote",
       about:
         "This fails over to this site. The standby catches up if its store is reachable. Then replication stops, and its volumes can be attached.",
-      plan: () => ({
-        orders: [order(mirach("standby promote", [names[0]]), post(v1`/standbys/${id}/promote`, {}))],
+      fields: [{ name: "now", title: "Skip catching up", kind: "box" }],
+      plan: ({ now }) => ({
+        orders: [
+          order(
+            mirach("standby promote", [names[0]], { now: !!now }),
+            post(v1`/standbys/${id}/promote`, { now: !!now }),
+          ),
+        ],
         loss: {
           name: names[0],
           text: "Stop the guests at the other site first. What they wrote after the newest backup will be missing here.",

@@ -67,7 +67,7 @@ final class Following {
                     || !job.targets().stream().allMatch(BackupJob.Target::checked)) {
                 apply(wanted.stream().map(this::manifest).toList());
             }
-            return job.standby() ? source.check(wanted) : new SourceState(wanted, false, List.of());
+            return job.standby() ? source.check(wanted) : SourceState.UNEXAMINED;
         } catch (MirachException e) {
             if (isFinal(e)) {
                 shop.checked(job.store());

@@ -82,7 +82,10 @@ final class SourceCheck {
         if (incomplete) {
             doubts.add("the store has a newer backup of only some of the volumes");
         }
-        return new SourceState(held, incomplete, doubts.stream().distinct().toList());
+        // Read last, since it also shows that the listings were not those of an empty mount point.
+        Optional<Long> takenAtMs =
+                job.promoting() ? Optional.of(header(held.get(0)).takenAtMs()) : Optional.empty();
+        return new SourceState(held, takenAtMs, incomplete, doubts.stream().distinct().toList());
     }
 
     private void checkMarks(BackupId held) {

@@ -142,7 +142,7 @@ final class CatchUp {
     private static SourceState stateIn(String answer) {
         try {
             return answer.isEmpty()
-                    ? new SourceState(List.of(), false, List.of())
+                    ? SourceState.UNEXAMINED
                     : Json.mapper().readValue(answer, SourceState.class);
         } catch (JsonProcessingException e) {
             throw new MirachException(

@@ -108,7 +108,7 @@ final class Promotions {
             if (stall.isPresent()) {
                 throw refused(stall.get());
             }
-            return Optional.of(new SourceState(List.of(), false, List.of()));
+            return Optional.of(SourceState.UNEXAMINED);
         }
         CatchUp catchUp = new CatchUp(desk, standby);
         try {
@@ -131,7 +131,7 @@ final class Promotions {
         List<Backup> held = standby.backups();
         if (desk.leader().isDryRun()) {
             try {
-                return held.stream().map(each -> stored(standby, each, Optional.empty())).toList();
+                return held.stream().map(each -> newestInStore(standby, each)).toList();
             } catch (MirachException e) {
                 if (e.code() != ErrorCode.STORE_FAILED) {
                     throw refused(e);
@@ -146,27 +146,23 @@ final class Promotions {
         }
         // A source that was reverted may have used the number again.
         Backup first = held.get(0);
-        try {
-            if (stored(standby, first, Optional.of(first.id().number())).takenAtMs()
-                    != first.takenAtMs()) {
-                throw Problems.thrown(
-                        Problems.stalled(
-                                "backup %d in the store is not the one that the standby holds"
-                                        .formatted(first.id().number())));
-            }
-        } catch (MirachException e) {
-            throw refused(e);
+        if (seen.takenAtMs().orElse(first.takenAtMs()) != first.takenAtMs()) {
+            throw refused(
+                    Problems.thrown(
+                            Problems.stalled(
+                                    "backup %d in the store is not the one that the standby holds"
+                                            .formatted(first.id().number()))));
         }
         return held;
     }
 
-    private Backup stored(Follower standby, Backup held, Optional<Long> number) {
+    private Backup newestInStore(Follower standby, Backup held) {
         return desk.ask(
                 new BackupJob.Find(
                         desk.backups().store(standby.store()),
                         held.id().chain().toString(),
                         Optional.empty(),
-                        number,
+                        Optional.empty(),
                         Set.of(),
                         Optional.empty()),
                 Backup.class);
