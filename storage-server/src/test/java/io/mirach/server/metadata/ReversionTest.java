@@ -6,6 +6,7 @@ import io.mirach.admin.backup.work.JobStep;
 import io.mirach.model.VolumeId;
 import io.mirach.model.backup.BackupId;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.Json;
 import io.mirach.server.metadata.backup.BackupChange;
 import io.mirach.server.metadata.backup.Chain;
 import java.util.Optional;
@@ -85,5 +86,28 @@ class ReversionTest {
 
         site.change(new BackupChange.RemoveChain(chain, site.nowMs));
         assertThat(find(3, false)).isEqualTo(ErrorCode.FENCED);
+    }
+
+    @Test
+    void aChainThatSeemsEmptyKeepsItsUnknownBackupsWhenItEnds() {
+        VolumeId young = site.create("young");
+        site.begin(site.schedule(BackupSite.RULES, young));
+        UUID id = site.chain(young).id();
+        JobStep found = new JobStep.Unexpected(new BackupId(id, 7), false, site.seed);
+
+        site.change(new BackupChange.Unschedule(id));
+        assertThat(site.report(found).code()).isEqualTo(ErrorCode.OK);
+
+        site.change(new BackupChange.RemoveChain(id, site.nowMs));
+        assertThat(site.report(found).code()).isEqualTo(ErrorCode.FENCED);
+    }
+
+    @Test
+    void theStepsOfLevelFourStoreNoNewField() {
+        VolumeId old = site.create("old");
+        site.backUp(site.schedule(BackupSite.RULES, old));
+
+        assertThat(Json.mapper().valueToTree(site.chain(old)).toString())
+                .doesNotContain("decided", "revertedAtMs");
     }
 }

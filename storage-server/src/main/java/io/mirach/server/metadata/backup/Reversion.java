@@ -56,8 +56,16 @@ final class Reversion {
     /** Whether it is removed whatever it holds: it was frozen before, or its key is shredded. */
     private static boolean isGivenUp(Backups backups, Chain chain) {
         WrappingKey key = backups.keys().get(chain.terms().key());
+        // A chain that ends without a known backup is removed unasked, before its end is recorded.
+        boolean ordered =
+                chain.revertedAtMs().isPresent()
+                        || chain.described()
+                                .flatMap(last -> last.record().status().end())
+                                .isPresent();
         return chain.phase() == Chain.Phase.REMOVING
-                && (chain.decided().isEmpty() || key == null || key.erasure().isPresent());
+                && ((ordered && chain.decided().isEmpty())
+                        || key == null
+                        || key.erasure().isPresent());
     }
 
     private static long newestOwn(Backups backups, Chain chain) {
