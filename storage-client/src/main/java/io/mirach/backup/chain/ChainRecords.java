@@ -124,11 +124,7 @@ public final class ChainRecords {
         ChainRecord.Lineage lineage = record.lineage();
         List<String> present =
                 StoredChain.ifSound(() -> chain.store.list(folder)).orElse(List.of());
-        Stream.of(
-                        lineage.predecessors().stream(),
-                        lineage.restoredFrom().stream(),
-                        record.displaced().stream())
-                .flatMap(some -> some)
+        Stream.concat(lineage.predecessors().stream(), record.displaced().stream())
                 .distinct()
                 .map(earlier -> folder + "/after-" + lineage.begunAtMs() + "-" + earlier)
                 .filter(link -> !present.contains(link))

@@ -155,7 +155,7 @@ final class ListedChain {
             long number = numbers.get(i);
             newest = noting(failures, () -> header(number).map(Header::backup));
         }
-        if (newest.isPresent() && record.isPresent() && isOutdated(record.get(), newest.get())) {
+        if (newest.isPresent() && record.isPresent() && record.get().isOutdatedBy(newest.get())) {
             record = Optional.empty();
         }
         // A chain without backups is just beginning, or being removed.
@@ -177,11 +177,6 @@ final class ListedChain {
 
     private synchronized boolean isOpen() {
         return opened != null;
-    }
-
-    private static boolean isOutdated(ChainRecord record, Backup newest) {
-        return newest.takenAtMs() > record.atMs()
-                && !newest.volume().name().equals(record.status().name());
     }
 
     /** Empty if the read fails for a reason that concerns only its chain. */

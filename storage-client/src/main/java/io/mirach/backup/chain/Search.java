@@ -379,10 +379,23 @@ final class Search {
                         warnings.add(
                                 "the consistency group has a newer backup, of %s, in which this volume is missing"
                                         .formatted(Instant.ofEpochMilli(other.takenAtMs()))));
-        // A volume may have left the group, and its chain been removed.
-        return missing.stream().allMatch(id -> reader(id).isEmpty() && !members.contains(id))
+        return missing.stream()
+                        .allMatch(id -> !members.contains(id) && hasParted(reader(id), backup))
                 && newer.filter(other -> reader(other.id().chain()).hasReceipt(other.id().number()))
                         .isEmpty();
+    }
+
+    /** Whether another member's chain was removed, or has continued without this volume. */
+    private boolean hasParted(ListedChain other, Backup own) {
+        return other.isEmpty()
+                || ListedChain.noting(new ArrayList<>(), () -> other.newest(untilMs, any -> true))
+                        .filter(newest -> newest.takenAtMs() > own.takenAtMs())
+                        .filter(
+                                newest ->
+                                        newest.others().stream()
+                                                .map(BackupId::chain)
+                                                .noneMatch(own.id().chain()::equals))
+                        .isPresent();
     }
 
     /** Another member's newest backup in time, if it names one that this chain lacks. */

@@ -348,4 +348,64 @@ class CatalogTest {
         assertThat(StoredChain.remove(store, source.chain.id())).isTrue();
         assertThat(store.objects).containsOnlyKeys(ChainNames.STORE);
     }
+
+    /** At the time 50, after backup 1. */
+    private static void end(Source source, boolean named) {
+        ChainRecords.put(
+                source.chain,
+                new ChainRecord(
+                        50,
+                        lineage(source, CLUSTER),
+                        new ChainRecord.Status(
+                                "disk", named, Optional.of(1L), Optional.empty(), List.of()),
+                        1,
+                        List.of(),
+                        List.of()),
+                0);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aChainThatARevertedClusterContinuesIsNotHiddenByOneThatItForgot(boolean sameVolume) {
+        Source running = chain(0, 1);
+        end(running, sameVolume);
+        Source forgotten =
+                sameVolume ? recorded(50, "disk", CLUSTER, running) : recorded(50, "disk", CLUSTER);
+        assertThat(newest("disk").backup().chain()).isEqualTo(forgotten.chain.id());
+
+        LongStream.range(0, 9).forEach(any -> running.backUp());
+        assertFails(ErrorCode.CONFLICT, () -> newest("disk"));
+        record(running, "disk", lineage(running, CLUSTER));
+        assertFails(ErrorCode.CONFLICT, () -> newest("disk"));
+    }
+
+    @Test
+    void aVolumeThatLeftItsGroupIsCompleteAfterTheOthersBackupsExpire() {
+        Source data = chain(0, 0);
+        Source left = chain(1, 0);
+        data.others = List.of(new BackupId(left.chain.id(), 1));
+        left.others = List.of(new BackupId(data.chain.id(), 1));
+        data.backUp();
+        left.backUp();
+        data.others = List.of();
+        data.backUp();
+        data.chain.unpublish(1);
+
+        assertThat(newest(left.chain.id()).complete()).isTrue();
+        assertThat(newest(left.chain.id()).warnings()).hasSize(1);
+    }
+
+    @Test
+    void aRestoredCopyWithAnotherNameAndKeyDoesNotHideItsSource() throws IOException {
+        UUID source = recorded(0, "disk", CLUSTER).chain.id();
+        Source copy = chain(100, 1);
+        record(
+                copy,
+                "look",
+                new ChainRecord.Lineage(
+                        copy.chain.id(), CLUSTER, 100, List.of(), Optional.of(source)));
+        Files.delete(keys.fileOf(copy.keyName));
+
+        assertThat(newest("disk").backup().chain()).isEqualTo(source);
+    }
 }

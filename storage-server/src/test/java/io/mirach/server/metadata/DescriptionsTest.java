@@ -7,6 +7,7 @@ import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.admin.backup.work.Candidate;
 import io.mirach.admin.backup.work.JobStep;
 import io.mirach.model.VolumeId;
+import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.ChainRecord;
 import io.mirach.model.backup.WrappedChainKey;
 import io.mirach.model.backup.WrappedKey;
@@ -14,6 +15,9 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.server.metadata.backup.BackupChange;
 import io.mirach.server.metadata.backup.Chain;
 import io.mirach.server.metadata.backup.Descriptions;
+import io.mirach.server.metadata.backup.Follower;
+import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -126,5 +130,19 @@ class DescriptionsTest {
         describeAll();
 
         assertThat(site.report(late).code()).isEqualTo(ErrorCode.FENCED);
+    }
+
+    @Test
+    void aRestoredVolumeDisplacesItsSourceOnlyUnderTheSameName() {
+        BackupSite lost = new BackupSite(2);
+        List<Backup> source = lost.backUp(lost.schedule(BackupSite.RULES, lost.create("db")));
+        Follower restore = site.follow(false, source, Optional.empty());
+        site.apply(restore.id(), source);
+        Chain copy = backedUp(restore.volumes().get(0));
+        assertThat(logged(copy).displaced()).isEmpty();
+
+        rename(copy, "db");
+        describeAll();
+        assertThat(logged(copy).displaced()).containsExactly(source.get(0).id().chain());
     }
 }

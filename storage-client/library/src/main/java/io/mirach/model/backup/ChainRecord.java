@@ -67,6 +67,12 @@ public record ChainRecord(
                 || formerNames.stream().anyMatch(former -> former.name().equals(name));
     }
 
+    /** Whether a later backup contradicts it: the record lags, or a reverted cluster forgot it. */
+    public boolean isOutdatedBy(Backup backup) {
+        return backup.takenAtMs() > atMs
+                && (status.end().isPresent() || !backup.volume().name().equals(status.name()));
+    }
+
     public ChainRecord ofVolume(UUID identity) {
         return new ChainRecord(
                 atMs,

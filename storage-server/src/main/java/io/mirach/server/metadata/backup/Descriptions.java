@@ -4,6 +4,7 @@ import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.admin.backup.work.Candidate;
 import io.mirach.admin.backup.work.JobStep;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.BackupId;
 import io.mirach.model.backup.ChainRecord;
 import java.util.ArrayList;
@@ -123,21 +124,29 @@ public record Descriptions(Backups backups, ClusterImage image, long nowMs) {
                 isNamed(chain),
                 Optional.of(chain.lastNumber())
                         .filter(any -> chain.phase() != Chain.Phase.SCHEDULED),
-                source(backups.followerOf(chain.volume()).stream(), chain),
+                source(backups.followerOf(chain.volume()).stream(), chain)
+                        .map(backup -> backup.id().chain()),
                 backups.scheduleOf(chain.id()).stream()
                         .flatMap(schedule -> schedule.chains().stream())
                         .filter(other -> !other.equals(chain.id()))
                         .toList());
     }
 
-    /** The chain from which one of these followers fills the chain's volume. */
-    private static Optional<UUID> source(Stream<Follower> followers, Chain chain) {
+    /** The backup from which one of these followers fills the chain's volume. */
+    private static Optional<Backup> source(Stream<Follower> followers, Chain chain) {
         return followers
                 .filter(each -> each.store().equals(chain.store()))
                 .flatMap(each -> each.members().stream())
                 .filter(member -> member.volume().equals(chain.volume()))
-                .map(member -> member.content().backup().id().chain())
+                .map(member -> member.content().backup())
                 .findFirst();
+    }
+
+    private Optional<Backup> restored(Chain chain) {
+        return source(
+                backups.followers().values().stream()
+                        .filter(each -> each.phase() == Follower.Phase.OVER),
+                chain);
     }
 
     private ChainRecord.Lineage lineage(Chain chain) {
@@ -179,16 +188,7 @@ public record Descriptions(Backups backups, ClusterImage image, long nowMs) {
                 known.stream()
                         .flatMap(each -> each.restoredFrom().stream())
                         .findFirst()
-                        .or(
-                                () ->
-                                        source(
-                                                backups.followers().values().stream()
-                                                        .filter(
-                                                                each ->
-                                                                        each.phase()
-                                                                                == Follower.Phase
-                                                                                        .OVER),
-                                                chain)));
+                        .or(() -> restored(chain).map(backup -> backup.id().chain())));
     }
 
     /** Whatever the clocks said, the scheduled chain is the volume's last. */
@@ -203,22 +203,26 @@ public record Descriptions(Backups backups, ClusterImage image, long nowMs) {
     }
 
     private List<UUID> displaced(Chain chain, long namedAtMs) {
-        return backups.chains().values().stream()
-                .filter(
-                        other ->
-                                other.name().equals(chain.name())
-                                        && other.store().equals(chain.store())
-                                        && !other.volume().equals(chain.volume())
-                                        && !isNamed(other))
-                .filter(
-                        other ->
-                                namedAtMs > 0
-                                        ? namedAtMs(other) < namedAtMs
-                                        : precedes(other, chain))
-                .sorted(Comparator.comparingLong(Descriptions::newestAtMs).reversed())
-                .limit(MAX_ENTRIES)
-                .map(Chain::id)
-                .toList();
+        Stream<UUID> local =
+                backups.chains().values().stream()
+                        .filter(
+                                other ->
+                                        other.name().equals(chain.name())
+                                                && other.store().equals(chain.store())
+                                                && !other.volume().equals(chain.volume())
+                                                && !isNamed(other))
+                        .filter(
+                                other ->
+                                        namedAtMs > 0
+                                                ? namedAtMs(other) < namedAtMs
+                                                : precedes(other, chain))
+                        .sorted(Comparator.comparingLong(Descriptions::newestAtMs).reversed())
+                        .map(Chain::id);
+        Optional<UUID> source =
+                restored(chain)
+                        .filter(backup -> backup.volume().name().equals(chain.name()))
+                        .map(backup -> backup.id().chain());
+        return Stream.concat(source.stream(), local).distinct().limit(MAX_ENTRIES).toList();
     }
 
     static void apply(Edit edit, JobStep.Described step) {

@@ -114,6 +114,10 @@ public record Candidate(
         return begunAtMs() > other.begunAtMs() && begunAtMs() >= other.newestAtMs;
     }
 
+    private boolean hasEnded() {
+        return record.flatMap(own -> own.status().end()).isPresent();
+    }
+
     /** A failback settles a split brain. */
     private boolean failedBackTo(Candidate other) {
         return record.flatMap(own -> own.status().follows())
@@ -129,7 +133,8 @@ public record Candidate(
             return true;
         }
         if (continues(other.chain)) {
-            return isSameCluster(other) || beganAfter(other);
+            // A reverted or cloned cluster can continue the earlier chain.
+            return beganAfter(other) || (isSameCluster(other) && other.hasEnded());
         }
         if (!project.equals(other.project) && !isSameVolume(other)) {
             return false;
@@ -138,8 +143,7 @@ public record Candidate(
             return beganAfter(other);
         }
         if (isSameVolume(other)) {
-            return beganAfter(other)
-                    && (isSameCluster(other) || other.record.get().status().end().isPresent());
+            return beganAfter(other) && (isSameCluster(other) || other.hasEnded());
         }
         return isSameCluster(other)
                 ? tookNameFrom(other)
