@@ -141,12 +141,18 @@ final class SourceCheck {
         doubts.add(how + "; it has no backup yet");
     }
 
-    /** False if the chain has no record. */
+    /** False if the chain has no record, or only an end that a reverted source forgot. */
     private boolean checkRecord(BackupId held, List<BackupId> set) {
         StoredChain chain = chains.apply(held.chain());
         Optional<ChainRecord.Status> status;
         try {
-            status = ChainRecords.newest(chain).map(ChainRecord::status);
+            status =
+                    ChainRecords.newest(chain)
+                            .filter(
+                                    record ->
+                                            record.status().end().isEmpty()
+                                                    || !record.isOutdatedBy(header(held)))
+                            .map(ChainRecord::status);
         } catch (MirachException e) {
             if (e.code() != ErrorCode.BACKUP_DAMAGED) {
                 throw e;
