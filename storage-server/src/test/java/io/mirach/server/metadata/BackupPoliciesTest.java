@@ -12,6 +12,7 @@ import io.mirach.model.VolumeLabels;
 import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.BackupPolicy;
 import io.mirach.model.backup.BackupRule;
+import io.mirach.model.backup.BackupStore;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.server.admin.backup.BackupReports;
@@ -28,6 +29,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class BackupPoliciesTest {
     private static final long DAY = 1440 * MINUTE;
@@ -250,5 +253,34 @@ class BackupPoliciesTest {
         forTag("gold", new BackupRule(MINUTE, DAY, false));
         forTag("tin", many);
         assertThatThrownBy(() -> forProject("default", many)).hasMessageContaining("can overlap");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"7, 2", "0, 1"})
+    void onlyAGracePeriodOfZeroCutsWhatARetaggedVolumeRetains(long days, int left) {
+        forTag("gold", MONTH);
+        forTag("tin", BRIEF);
+        tag("gold");
+        backUpAfter(0);
+        tag("tin");
+
+        site.change(
+                new BackupChange.SetPolicy(
+                        site.backups().policies().get("tin"),
+                        Optional.of(days * DAY),
+                        site.nowMs,
+                        site.seed));
+        backUpAfter(8 * DAY);
+
+        assertThat(site.chain(db).kept()).hasSize(left);
+    }
+
+    @Test
+    void aStoreMustKeepTheLocksThatAPolicyAsksFor() {
+        forTag("gold", new BackupRule(DAY, DAY, true));
+        var plain =
+                new BackupStore("paris", "/other", site.backups().store("paris").id(), true, false);
+
+        assertThat(site.tried(new BackupChange.AddStore(plain))).isEqualTo(ErrorCode.CONFLICT);
     }
 }

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /** Stores come and go; backups are removed, verified and swept. */
 final class ChainChanges {
@@ -29,17 +30,21 @@ final class ChainChanges {
         // Whether a store locks cannot be tried while it is full.
         if (store.writable()
                 && !store.locks()
-                && edit.backups().schedules().values().stream()
-                        .filter(each -> each.store().equals(store.name()))
-                        .flatMap(each -> each.rules().stream())
+                && Stream.concat(
+                                edit.backups().schedules().values().stream()
+                                        .filter(each -> each.store().equals(store.name()))
+                                        .flatMap(each -> each.rules().stream()),
+                                edit.backups().policies().values().stream()
+                                        .filter(each -> each.store().equals(store.name()))
+                                        .flatMap(each -> each.rules().stream()))
                         .anyMatch(BackupRule::lock)) {
             throw Edit.conflict(
-                    "schedules lock their backups in "
+                    "schedules or policies lock their backups in "
                             + store.name()
                             + ", and "
                             + store.address()
                             + " does not enforce locks",
-                    "use an S3 bucket with object lock, or repeat 'mirach backup schedule' without --lock");
+                    "use an S3 bucket with object lock, or repeat 'mirach backup schedule' or 'mirach backup policy set' without --lock");
         }
         edit.set(edit.backups().with(store));
     }

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /** Policies come and go, and give each of their volumes an ordinary schedule. */
 record PolicyChanges(Edit edit, long atMs, UUID seed) {
@@ -113,6 +114,17 @@ record PolicyChanges(Edit edit, long atMs, UUID seed) {
         Optional<RetentionGrace> grace =
                 RetentionGrace.of(
                         Retention.replaced(old, next.rules(), atMs, retainsInFull), atMs, graceMs);
+        if (graceMs.orElse(0L) > 0) {
+            // It must not cut the full retention that backups keep after a change of tags.
+            var earlier =
+                    RetentionGrace.previousOf(old.grace())
+                            .filter(each -> !Retention.covers(next.rules(), each));
+            grace =
+                    RetentionGrace.of(
+                            Stream.concat(earlier, RetentionGrace.previousOf(grace)),
+                            atMs,
+                            Optional.empty());
+        }
         edit.set(
                 edit.backups()
                         .with(

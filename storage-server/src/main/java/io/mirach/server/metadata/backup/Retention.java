@@ -137,7 +137,7 @@ public final class Retention {
     }
 
     /** Manual backups go by the shortest rule, so even an added rule can shorten retention. */
-    private static boolean covers(List<BackupRule> next, RetentionGrace.Previous old) {
+    static boolean covers(List<BackupRule> next, RetentionGrace.Previous old) {
         return old.coveredBy(next.stream().map(BackupRule::periods).toList())
                 && BackupRule.shortest(next).keepMs() >= BackupRule.shortest(rulesOf(old)).keepMs();
     }
