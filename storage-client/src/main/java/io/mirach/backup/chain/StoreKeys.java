@@ -118,8 +118,10 @@ public final class StoreKeys {
             if (tally.isPresent()) {
                 tally.get().count(id, keys);
             } else if (keys.key().isEmpty() && mayHaveBackups(id)) {
-                tallies.values()
-                        .forEach(each -> each.note("a chain may need this key: ", keys.failure()));
+                for (Tally each : tallies.values()) {
+                    each.behind++;
+                    each.note("a chain may need this key: ", keys.failure());
+                }
             }
         }
         Map<String, KeySurvey.Finding> findings = new TreeMap<>();
@@ -191,11 +193,7 @@ public final class StoreKeys {
             }
             // The new copy may become the only usable one, so it must last as long as the backups.
             List<Long> numbers = job.store().locks() ? StoredChain.numbers(store, id) : List.of();
-            long lockedUntilMs =
-                    backups(id, plain, numbers.stream())
-                            .mapToLong(Backup::lockedUntilMs)
-                            .max()
-                            .orElse(0);
+            long lockedUntilMs = new StoredChain(store, id, plain).lockedUntilMs(numbers);
             keys.add(
                     wrapper.wrapLike(sample, plain),
                     false,

@@ -1,5 +1,6 @@
 package io.mirach.backup.chain;
 
+import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.backup.format.ChainKey;
 import io.mirach.backup.format.ChainNames;
 import io.mirach.backup.format.KeyObject;
@@ -213,6 +214,26 @@ public final class StoredChain {
                 .orElse(List.of())
                 .forEach(name -> store.lock(name, untilMs));
         store.lock(ChainNames.STORE, untilMs);
+    }
+
+    /** For as long as its backups, of which a reverted or recovered cluster knows only some. */
+    public void lockKeys(BackupJob.Upkeep job) {
+        List<Long> stored = job.store().locks() ? numbers(store, id()) : List.of();
+        List<Long> unknown = stored.stream().filter(each -> !job.backups().contains(each)).toList();
+        long untilMs = Math.max(job.lockedUntilMs(), lockedUntilMs(unknown));
+        if (untilMs > 0) {
+            lockKeys(untilMs + Upload.LOCK_SPARE_MS);
+        }
+    }
+
+    /** The latest end of a lock among those that can be read; 0 if none has one. */
+    long lockedUntilMs(List<Long> numbers) {
+        return numbers.stream()
+                .mapToLong(
+                        number ->
+                                ifSound(() -> manifest(number).backup().lockedUntilMs()).orElse(0L))
+                .max()
+                .orElse(0);
     }
 
     <T> Optional<T> json(String name, Class<T> type) {

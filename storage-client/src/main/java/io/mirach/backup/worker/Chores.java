@@ -4,7 +4,6 @@ import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.admin.backup.work.JobStep;
 import io.mirach.backup.chain.StoredChain;
 import io.mirach.backup.chain.Sweep;
-import io.mirach.backup.chain.Upload;
 import io.mirach.backup.chain.Verification;
 import io.mirach.backup.store.ObjectStore;
 import io.mirach.model.backup.WrappedChainKey;
@@ -69,9 +68,7 @@ final class Chores {
     private static void putKey(
             DataKeys keys, StoredChain chain, WrappedChainKey key, BackupJob.Upkeep job) {
         keys.put(chain.id(), key);
-        if (job.lockedUntilMs() > 0) {
-            chain.lockKeys(job.lockedUntilMs() + Upload.LOCK_SPARE_MS);
-        }
+        chain.lockKeys(job);
     }
 
     private static JobStep done(

@@ -7,6 +7,7 @@ import io.mirach.admin.backup.StoredKeyView;
 import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.admin.backup.work.KeySurvey;
 import io.mirach.backup.key.KeyFiles;
+import io.mirach.backup.store.StoreIdentity;
 import io.mirach.model.backup.BackupStore;
 import io.mirach.model.backup.WrappedKey;
 import io.mirach.protocol.ErrorCode;
@@ -113,5 +114,31 @@ class StoreKeysTest {
                 ErrorCode.CONFLICT,
                 "another data key",
                 () -> late.add(keys.wrap(key, new byte[32]), true, 0));
+    }
+
+    @Test
+    void aChainWhoseKeyCannotBeReadIsBehind() {
+        store.objects.put(source.chain.names.key(1), new byte[1]);
+
+        assertThat(survey(keys, keys, Set.of(key), true).behind()).isOne();
+    }
+
+    @Test
+    void keysAreLockedForBackupsThatTheClusterDoesNotRemember() {
+        store.put(StoreIdentity.NAME, new byte[1], 1, 0);
+        var known = new BackupStore("paris", "/paris", new UUID(1, 1), true, true);
+
+        source.chain.lockKeys(
+                new BackupJob.Upkeep(
+                        known,
+                        source.chain.id(),
+                        Optional.empty(),
+                        BackupJob.Chore.WRAP_AGAIN,
+                        1,
+                        List.of(),
+                        0,
+                        0));
+
+        assertThat(store.delete(source.chain.names.key(1))).isFalse();
     }
 }
