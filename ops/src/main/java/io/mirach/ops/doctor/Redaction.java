@@ -2,6 +2,7 @@ package io.mirach.ops.doctor;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -63,6 +64,10 @@ final class Redaction {
             for (int i = 0; i < array.size(); i++) {
                 array.set(i, ofTexts(array.get(i)));
             }
+        }
+        // A proxy's URL may lack its scheme, or have a password that is not encoded.
+        if (tree instanceof ObjectNode object && tree.path("proxy").isTextual()) {
+            object.put("proxy", tree.path("proxy").asText().replaceFirst("(?s)^.*@", MARK + "@"));
         }
         tree.properties().forEach(field -> field.setValue(ofTexts(field.getValue())));
         return tree.isTextual() ? TextNode.valueOf(of(tree.asText())) : tree;

@@ -28,6 +28,8 @@ import java.util.zip.ZipFile;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class BundleTest {
     private static final String BLOCK = "a guest's private block";
@@ -205,5 +207,16 @@ class BundleTest {
     void noFileIsOverwritten() {
         assertThatThrownBy(() -> new Bundle(folder.resolve("node.yaml"), services, List.of()))
                 .hasMessageContaining("already exists");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"bob:hunter2@proxy:3128", "http://bob:hunter2/x@proxy:3128"})
+    void aProxysPasswordIsRemovedHoweverItIsWritten(String proxy) {
+        assertThat(
+                        new Redaction()
+                                .of(Json.mapper().createObjectNode().put("proxy", proxy))
+                                .toString())
+                .contains("@proxy:3128")
+                .doesNotContain("hunter2");
     }
 }
