@@ -71,6 +71,11 @@ final class BackupEdit extends Edit {
     }
 
     @Override
+    protected int level() {
+        return state.level().inForce();
+    }
+
+    @Override
     protected Optional<Long> auditRecord() {
         return state.security().map(secured -> state.audit().newest() + 1);
     }

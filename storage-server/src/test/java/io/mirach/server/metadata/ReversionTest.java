@@ -3,6 +3,7 @@ package io.mirach.server.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.admin.backup.work.JobStep;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.VolumeId;
 import io.mirach.model.backup.BackupId;
 import io.mirach.protocol.ErrorCode;
@@ -89,25 +90,30 @@ class ReversionTest {
     }
 
     @Test
-    void aChainThatSeemsEmptyKeepsItsUnknownBackupsWhenItEnds() {
-        VolumeId young = site.create("young");
-        site.begin(site.schedule(BackupSite.RULES, young));
-        UUID id = site.chain(young).id();
-        JobStep found = new JobStep.Unexpected(new BackupId(id, 7), false, site.seed);
-
-        site.change(new BackupChange.Unschedule(id));
-        assertThat(site.report(found).code()).isEqualTo(ErrorCode.OK);
-
-        site.change(new BackupChange.RemoveChain(id, site.nowMs));
-        assertThat(site.report(found).code()).isEqualTo(ErrorCode.FENCED);
+    void aChainThatEndsBeforeItsFirstKnownBackupKeepsTheUnknownOnes() {
+        site.state = site.state.with(new ClusterLevel(5, 5));
+        assertThat(
+                        site.report(
+                                        new JobStep.Unexpected(
+                                                new BackupId(endedDuringFirstBackup(), 1),
+                                                false,
+                                                site.seed))
+                                .code())
+                .isEqualTo(ErrorCode.OK);
     }
 
     @Test
-    void theStepsOfLevelFourStoreNoNewField() {
-        VolumeId old = site.create("old");
-        site.backUp(site.schedule(BackupSite.RULES, old));
-
-        assertThat(Json.mapper().valueToTree(site.chain(old)).toString())
+    void level4StoresNoNewField() {
+        UUID ended = endedDuringFirstBackup();
+        assertThat(Json.mapper().valueToTree(site.backups().chain(ended)).toString())
                 .doesNotContain("decided", "revertedAtMs");
+    }
+
+    private UUID endedDuringFirstBackup() {
+        VolumeId web = site.create("web");
+        site.begin(site.schedule(BackupSite.RULES, web));
+        UUID id = site.chain(web).id();
+        site.change(new BackupChange.Unschedule(id));
+        return id;
     }
 }

@@ -32,6 +32,9 @@ public abstract class Edit {
 
     protected abstract ClusterImage image();
 
+    /** The feature level in force. */
+    protected abstract int level();
+
     /** The number that this entry's record gets, if there is an audit log. */
     protected abstract Optional<Long> auditRecord();
 

@@ -1,6 +1,7 @@
 package io.mirach.server.metadata.backup;
 
 import io.mirach.admin.backup.work.JobStep;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.backup.ChainTerms;
 import java.util.Objects;
 import java.util.Optional;
@@ -21,6 +22,16 @@ final class Reversion {
             edit.change(
                     upload.chain(),
                     chain -> chain.decided = Optional.of(upload.backup().id().number()));
+        }
+    }
+
+    /**
+     * A chain that ends without known backups is removed unasked, which must spare unknown ones.
+     */
+    static void beforeEnd(Edit edit, UUID id) {
+        if (edit.level() >= ClusterLevel.REVERSIONS) {
+            long own = newestOwn(edit.backups(), edit.backups().chain(id));
+            edit.change(id, chain -> chain.decided = Optional.of(own));
         }
     }
 
@@ -56,16 +67,8 @@ final class Reversion {
     /** Whether it is removed whatever it holds: it was frozen before, or its key is shredded. */
     private static boolean isGivenUp(Backups backups, Chain chain) {
         WrappingKey key = backups.keys().get(chain.terms().key());
-        // A chain that ends without a known backup is removed unasked, before its end is recorded.
-        boolean ordered =
-                chain.revertedAtMs().isPresent()
-                        || chain.described()
-                                .flatMap(last -> last.record().status().end())
-                                .isPresent();
         return chain.phase() == Chain.Phase.REMOVING
-                && ((ordered && chain.decided().isEmpty())
-                        || key == null
-                        || key.erasure().isPresent());
+                && (chain.decided().isEmpty() || key == null || key.erasure().isPresent());
     }
 
     private static long newestOwn(Backups backups, Chain chain) {

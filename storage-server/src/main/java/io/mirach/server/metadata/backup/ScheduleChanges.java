@@ -179,6 +179,7 @@ final class ScheduleChanges {
         if (edit.backups().chain(id).phase() != Chain.Phase.SCHEDULED) {
             return;
         }
+        Reversion.beforeEnd(edit, id);
         leave(edit, id);
         edit.change(
                 id,
