@@ -161,7 +161,11 @@ class ProtectedBackupsIT {
         List<CountingProxy.Request> all = List.copyOf(proxy.requests);
         assertThat(all.stream().mapToInt(CountingProxy.Request::bodyBytes).sum())
                 .isBetween(4000 * BLOCK_BYTES, 18 << 20);
-        assertThat(all).hasSizeLessThanOrEqualTo(5);
+        // Each is listed in docs/internals/backups.md.
+        assertThat(all)
+                .extracting(request -> request.line().substring(0, 3))
+                .as("%s", all)
+                .containsExactlyInAnyOrder("GET", "GET", "GET", "GET", "GET", "PUT", "PUT", "PUT");
     }
 
     private void aStoreThatIsAwayGivesAWarningAndIsCaughtUp() {
