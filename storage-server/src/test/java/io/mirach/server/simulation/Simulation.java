@@ -1,6 +1,7 @@
 package io.mirach.server.simulation;
 
 import io.mirach.protocol.scheduler.Scheduler;
+import io.mirach.server.simulation.backup.BackupScenario;
 import io.mirach.server.simulation.world.SimulatedFileStore;
 import io.mirach.server.simulation.world.SimulatedScheduler;
 import io.mirach.server.simulation.world.World;
@@ -14,10 +15,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
+import java.util.function.BiConsumer;
 import java.util.stream.LongStream;
 
 /**
@@ -39,18 +43,38 @@ public final class Simulation {
         fixOrderOfCollections();
         List<String> words = new ArrayList<>(List.of(arguments));
         boolean traces = words.remove("--trace");
+        boolean backups = words.remove("--backups");
         long[] seeds =
                 words.stream().allMatch(word -> word.matches("\\d{1,7}(-\\d{1,7})?"))
                         ? words.stream().flatMapToLong(Simulation::seeds).toArray()
                         : new long[0];
         if (seeds.length == 0) {
-            System.err.println("usage: ops/simulate [--trace] SEED|FIRST-LAST...");
+            System.err.println("usage: ops/simulate [--backups] [--trace] SEED|FIRST-LAST...");
             System.exit(2);
         }
         Set<String> commands = new TreeSet<>();
+        Map<String, Integer> successes = new TreeMap<>();
         int failures = 0;
         for (int i = 0; i < seeds.length && failures < MOST_FAILURES; i++) {
-            failures += passes(seeds[i], traces, commands) ? 0 : 1;
+            boolean tenants = seeds[i] % TENANTS_EVERY == 1;
+            BiConsumer<World, Path> scenario =
+                    backups
+                            ? (world, folder) -> new BackupScenario(world, folder, successes).run()
+                            : (world, folder) ->
+                                    new Scenario(new SimulatedCluster(world, tenants, commands))
+                                            .run(folder);
+            if (!passes(seeds[i], traces, scenario)) {
+                failures++;
+                System.out.println(
+                        "replay: ops/simulate "
+                                + (backups ? "--backups " : "")
+                                + "--trace "
+                                + seeds[i]);
+            }
+        }
+        if (backups) {
+            System.out.println("steps that succeeded: " + successes);
+            System.exit(failures > 0 ? 1 : 0);
         }
         List<String> missed =
                 Commands.SIMULATED.stream()
@@ -70,7 +94,7 @@ public final class Simulation {
                 Long.parseLong(ends[0]), Long.parseLong(ends[ends.length - 1]));
     }
 
-    private static boolean passes(long seed, boolean traces, Set<String> commands)
+    private static boolean passes(long seed, boolean traces, BiConsumer<World, Path> scenario)
             throws IOException, InterruptedException {
         long begunMs = cpuMs();
         World world = new World(seed, traces);
@@ -80,12 +104,7 @@ public final class Simulation {
         ProductLog.showIn(world, scheduler);
         Path folder = Files.createTempDirectory(scratch(), "mirach-simulation");
         try {
-            world.run(
-                    () ->
-                            new Scenario(
-                                            new SimulatedCluster(
-                                                    world, seed % TENANTS_EVERY == 1, commands))
-                                    .run(folder));
+            world.run(() -> scenario.accept(world, folder));
             System.out.printf(
                     Locale.ROOT,
                     "seed %d passed: %d virtual seconds, trace %016x (%d ms of CPU)%n",
@@ -98,7 +117,6 @@ public final class Simulation {
             System.out.println(
                     "VIOLATION in seed " + seed + " at " + world.now() / World.SECOND + " s");
             e.getCause().printStackTrace(System.out);
-            System.out.println("replay: ops/simulate --trace " + seed);
             return false;
         } finally {
             delete(folder);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
@@ -38,9 +39,19 @@ class SimulationTest {
     }
 
     private List<String> tracesOf(String seeds) throws Exception {
+        return tracesIn(simulate(folder, List.of(seeds)));
+    }
+
+    static List<String> tracesIn(String printed) {
+        return TRACE.matcher(printed).results().map(found -> found.group(1)).toList();
+    }
+
+    /** Returns what a JVM of its own has printed. All seeds must pass. */
+    static String simulate(Path folder, List<String> arguments) throws Exception {
         Path output = folder.resolve("output");
-        Process jvm =
-                new ProcessBuilder(
+        List<String> command =
+                new ArrayList<>(
+                        List.of(
                                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                                 "@"
                                         + Path.of(
@@ -49,8 +60,10 @@ class SimulationTest {
                                                         .toURI()),
                                 "-cp",
                                 System.getProperty("java.class.path"),
-                                Simulation.class.getName(),
-                                seeds)
+                                Simulation.class.getName()));
+        command.addAll(arguments);
+        Process jvm =
+                new ProcessBuilder(command)
                         .redirectErrorStream(true)
                         .redirectOutput(output.toFile())
                         .start();
@@ -59,7 +72,7 @@ class SimulationTest {
             String printed = Files.readString(output);
             System.out.print(printed);
             assertThat(exitCode).withFailMessage(() -> printed).isZero();
-            return TRACE.matcher(printed).results().map(found -> found.group(1)).toList();
+            return printed;
         } finally {
             jvm.destroyForcibly();
         }

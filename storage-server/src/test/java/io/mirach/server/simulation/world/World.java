@@ -44,6 +44,8 @@ public final class World {
 
     private final PriorityQueue<Event> events = new PriorityQueue<>();
     private final CompletableFuture<Void> outcome = new CompletableFuture<>();
+    // After the event that decided the outcome, which must not run into the next world.
+    private final CompletableFuture<Void> stopped = new CompletableFuture<>();
     private final SplittableRandom random;
     private final boolean printsTrace;
     private volatile long nowNanos;
@@ -128,7 +130,7 @@ public final class World {
         while (true) {
             long before = nowNanos;
             try {
-                outcome.get(STUCK_SECONDS, TimeUnit.SECONDS);
+                stopped.thenCompose(ended -> outcome).get(STUCK_SECONDS, TimeUnit.SECONDS);
                 return;
             } catch (TimeoutException e) {
                 if (nowNanos == before) {
@@ -137,6 +139,7 @@ public final class World {
                                     "a task blocks outside the Scheduler, or never ends");
                     stuck.setStackTrace(carrier.getStackTrace());
                     fail(stuck);
+                    stopped.complete(null);
                 }
             }
         }
@@ -158,6 +161,7 @@ public final class World {
             // The threads of the nodes' HTTP clients refer to this world, and end only once the
             // nodes are garbage.
             events.clear();
+            stopped.complete(null);
         }
         if (resumed != null) {
             Wait wait = resumed;

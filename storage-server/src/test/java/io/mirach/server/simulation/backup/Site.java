@@ -1,0 +1,270 @@
+package io.mirach.server.simulation.backup;
+
+import io.mirach.model.Attachment;
+import io.mirach.model.ClusterImage;
+import io.mirach.model.Epoch;
+import io.mirach.model.Sealing;
+import io.mirach.model.Snapshot;
+import io.mirach.model.Volume;
+import io.mirach.model.VolumeAccess;
+import io.mirach.model.VolumeId;
+import io.mirach.model.trust.AuditEvent;
+import io.mirach.model.trust.Caller;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
+import io.mirach.server.admin.backup.BackupDesk;
+import io.mirach.server.admin.backup.BackupReports;
+import io.mirach.server.admin.backup.ChainAdmin;
+import io.mirach.server.admin.backup.FollowerAdmin;
+import io.mirach.server.admin.backup.KeyAdmin;
+import io.mirach.server.admin.backup.StandbyAdmin;
+import io.mirach.server.admin.leader.MetaLeader;
+import io.mirach.server.backup.Dispatch;
+import io.mirach.server.cluster.MetaGroup;
+import io.mirach.server.cluster.map.ClusterMap;
+import io.mirach.server.cluster.observation.NodeObservations;
+import io.mirach.server.metadata.AccessCommand;
+import io.mirach.server.metadata.DirectMetaLog;
+import io.mirach.server.metadata.MetaCommand;
+import io.mirach.server.metadata.MetaFixtures;
+import io.mirach.server.metadata.MetaGeneration;
+import io.mirach.server.metadata.MetaRebuild;
+import io.mirach.server.metadata.MetaState;
+import io.mirach.server.metadata.RecoveryCommand;
+import io.mirach.server.metadata.SnapshotCommand;
+import io.mirach.server.metadata.VolumeCommand;
+import io.mirach.server.time.AgreedClocks;
+import io.mirach.server.time.ClusterClock;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** One cluster: a real meta leader, and placement groups that keep their bytes in memory. */
+final class Site {
+    /** All that a cluster has on its disks. */
+    record Saved(MetaState state, Map<VolumeId, Content> heads, Map<Long, Content> snapshots) {}
+
+    private final String name;
+    private final Map<VolumeId, Content> heads = new HashMap<>();
+    private final Map<Long, Content> snapshots = new HashMap<>();
+    private DirectMetaLog log;
+    private BackupDesk desk;
+
+    Site(String name) {
+        this.name = name;
+        lead(MetaFixtures.ready(Scheduler.randomId()));
+    }
+
+    private void lead(MetaState first) {
+        MetaGroup meta = new MetaGroup(() -> Optional.of(log), null);
+        ClusterMap map = new ClusterMap(first.image().orElseThrow(), Scheduler.timer("map"));
+        meta.reached(first, 0);
+        log =
+                new DirectMetaLog(
+                        first,
+                        state -> {
+                            meta.reached(state, 0);
+                            image().volumes().values().forEach(this::moveBytes);
+                            map.publish(image());
+                        });
+        map.onImage(image -> settle());
+        ClusterClock clock = AgreedClocks.following(Scheduler::now);
+        NodeObservations observations = new NodeObservations(Scheduler::nanoTime, () -> 3);
+        desk =
+                new BackupDesk(
+                        new MetaLeader(map, meta, observations, null, null, clock, null)
+                                .as(Caller.anyone("operator"), ""),
+                        new Dispatch(meta, map, clock));
+    }
+
+    Saved save() {
+        return new Saved(log.state(), Map.copyOf(heads), Map.copyOf(snapshots));
+    }
+
+    /** Its workers must be stopped, as for {@link #recover}. */
+    void revertTo(Saved saved) {
+        heads.clear();
+        heads.putAll(saved.heads());
+        snapshots.clear();
+        snapshots.putAll(saved.snapshots());
+        lead(saved.state());
+    }
+
+    /** Recovers the meta group, and ends the recovery. */
+    void recover() {
+        ClusterImage image = image();
+        long nowMs = Scheduler.wallTimeMs();
+        lead(
+                new MetaRebuild(
+                                MetaGeneration.next(image.metaGroupId(), image.version(), nowMs),
+                                image.metaReplicas().replicas().get(0),
+                                image.topology(),
+                                Optional.empty(),
+                                AuditEvent.of(Caller.anyone("operator"), "", "", "", nowMs))
+                        .applyTo(
+                                log.state(),
+                                () -> {
+                                    throw new UnsupportedOperationException();
+                                }));
+        log(new RecoveryCommand.StockTaken());
+        log(new RecoveryCommand.RecoveryChecked(nowMs));
+    }
+
+    private void moveBytes(Volume volume) {
+        Content head = heads.getOrDefault(volume.id(), Content.EMPTY);
+        Sealing sealing = volume.sealing().orElse(null);
+        if (sealing != null && snapshots.putIfAbsent(sealing.snapshot(), head) == null) {
+            head = sealing.base().map(base -> snapshots.get(base.snapshot())).orElse(head);
+        }
+        heads.put(volume.id(), head.resized(volume.sizeBytes()));
+    }
+
+    private void settle() {
+        long version;
+        do {
+            version = image().version();
+            image().volumes()
+                    .keySet()
+                    .forEach(
+                            id ->
+                                    image().volumes()
+                                            .find(id)
+                                            .flatMap(this::nextStep)
+                                            .ifPresent(log::log));
+        } while (version != image().version());
+    }
+
+    /** What is logged once the placement groups have done as they were told. */
+    private Optional<MetaCommand> nextStep(Volume volume) {
+        VolumeId id = volume.id();
+        VolumeAccess access = image().accessTo(id);
+        if (volume.state() != Volume.State.AVAILABLE) {
+            return Optional.of(
+                    volume.state() == Volume.State.CREATING
+                            ? new VolumeCommand.VolumeOpened(id)
+                            : new VolumeCommand.VolumeDropped(id));
+        }
+        if (!access.admitted()) {
+            return Optional.of(new AccessCommand.AdmissionInstalled(id, access.admissionVersion()));
+        }
+        return volume.setBeingTaken()
+                .<MetaCommand>map(SnapshotCommand.SnapshotSetSealed::new)
+                .or(
+                        () ->
+                                volume.sealing()
+                                        .map(
+                                                sealing ->
+                                                        new SnapshotCommand.LayerSealed(
+                                                                id, sealing.snapshot())))
+                .or(
+                        () ->
+                                volume.lifecycle()
+                                        .size()
+                                        .pendingBytes()
+                                        .map(
+                                                any ->
+                                                        new VolumeCommand.VolumeResized(
+                                                                id,
+                                                                volume.lifecycle()
+                                                                        .size()
+                                                                        .version())))
+                .or(
+                        () ->
+                                Optional.of(image().unneededSnapshots(volume))
+                                        .filter(ids -> !ids.isEmpty())
+                                        .map(
+                                                ids ->
+                                                        new SnapshotCommand.SnapshotsForgotten(
+                                                                id, ids)));
+    }
+
+    /** Returns the reply's id, once the placement groups have followed. */
+    long log(MetaCommand command) {
+        settle();
+        long id = log.log(command).orThrow().id();
+        settle();
+        return id;
+    }
+
+    Epoch attach(VolumeId volume, String gateway, String host, String proof) {
+        return new Epoch(
+                log(
+                        new AccessCommand.Attach(
+                                volume,
+                                Attachment.Mode.READ_WRITE,
+                                gateway,
+                                host,
+                                proof,
+                                false,
+                                0,
+                                List.of(),
+                                Scheduler.wallTimeMs())));
+    }
+
+    /** As a guest, so it fails if the volume cannot be attached. */
+    void write(VolumeId volume, Content next) {
+        Epoch epoch = attach(volume, "gateway", "host", "guest");
+        heads.put(volume, next);
+        log(new AccessCommand.Release(volume, epoch));
+    }
+
+    /** As a worker. */
+    void fill(VolumeId volume, Content next) {
+        heads.put(volume, next);
+    }
+
+    Content content(VolumeId volume) {
+        return heads.get(volume);
+    }
+
+    Content snapshot(VolumeId volume, long id) {
+        return image().volumes()
+                .find(volume)
+                .flatMap(found -> found.snapshot(id))
+                .filter(Snapshot::visible)
+                .map(found -> snapshots.get(id))
+                .orElseThrow(
+                        () ->
+                                new MirachException(
+                                        ErrorCode.NO_SUCH_SNAPSHOT, "the snapshot is gone"));
+    }
+
+    VolumeId idOf(String volume) {
+        return image().volumeNamed(volume).orElseThrow().id();
+    }
+
+    ClusterImage image() {
+        return log.state().image().orElseThrow();
+    }
+
+    BackupDesk desk() {
+        return desk;
+    }
+
+    BackupReports reports() {
+        return desk.reports();
+    }
+
+    ChainAdmin chains() {
+        return new ChainAdmin(desk);
+    }
+
+    KeyAdmin keys() {
+        return new KeyAdmin(desk);
+    }
+
+    FollowerAdmin restores() {
+        return new FollowerAdmin(desk, pool -> MetaFixtures.slots());
+    }
+
+    StandbyAdmin standbys() {
+        return restores().standbys();
+    }
+
+    @Override
+    public String toString() {
+        return name;
+    }
+}
