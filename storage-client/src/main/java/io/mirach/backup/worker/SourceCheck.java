@@ -66,7 +66,7 @@ final class SourceCheck {
         for (BackupId id : held) {
             checkMarks(id);
             checkLinks(id, records.after(id.chain()));
-            if (job.promoting() && !checkRecord(id, held)) {
+            if (job.promoting() && !checkRecord(id, held, records)) {
                 unrecorded.add(header(id));
             }
         }
@@ -142,13 +142,14 @@ final class SourceCheck {
     }
 
     /** False if the chain has no record, or only an end that a reverted source forgot. */
-    private boolean checkRecord(BackupId held, List<BackupId> set) {
+    private boolean checkRecord(BackupId held, List<BackupId> set, ChainRecords records) {
         StoredChain chain = chains.apply(held.chain());
         Optional<ChainRecord.Status> status;
         try {
+            Optional<ChainRecord> newest = ChainRecords.newest(chain);
+            newest.ifPresent(record -> checkBranches(held, record.lineage(), records));
             status =
-                    ChainRecords.newest(chain)
-                            .filter(
+                    newest.filter(
                                     record ->
                                             record.status().end().isEmpty()
                                                     || !record.isOutdatedBy(header(held)))
@@ -170,6 +171,44 @@ final class SourceCheck {
             doubts.add("the source's consistency group has gained a chain since this backup");
         }
         return status.isPresent();
+    }
+
+    /** A reverted source may have forgotten the held chain, and gone on from an earlier one. */
+    private void checkBranches(BackupId held, ChainRecord.Lineage own, ChainRecords records) {
+        Set<UUID> branches = new TreeSet<>(own.predecessors());
+        own.predecessors()
+                .forEach(
+                        earlier ->
+                                records.after(earlier).forEach(link -> branches.add(link.chain())));
+        branches.remove(held.chain());
+        long takenAtMs = branches.isEmpty() ? 0 : header(held).takenAtMs();
+        for (UUID branch : branches) {
+            if (hasLaterBackup(branch, own, takenAtMs)) {
+                continued(branch, "the source was reverted, and continues in chain " + branch);
+            }
+        }
+    }
+
+    private boolean hasLaterBackup(UUID chain, ChainRecord.Lineage own, long takenAtMs) {
+        try {
+            List<Long> numbers = numbers(chain);
+            return !numbers.isEmpty()
+                    && header(new BackupId(chain, numbers.get(numbers.size() - 1))).takenAtMs()
+                            > takenAtMs
+                    && ChainRecords.newest(chains.apply(chain))
+                            .map(ChainRecord::lineage)
+                            .filter(
+                                    its ->
+                                            its.cluster().equals(own.cluster())
+                                                    && its.volume().equals(own.volume()))
+                            .isPresent();
+        } catch (MirachException e) {
+            if (e.code() == ErrorCode.STORE_FAILED) {
+                throw e;
+            }
+            // An old chain whose key is gone must not prevent every promotion.
+            return false;
+        }
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.mirach.backup.worker;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.backup.BackupSettings;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -30,19 +32,51 @@ import org.junit.jupiter.params.provider.CsvSource;
 class SourceCheckTest {
     private static final UUID CHAIN = new UUID(1, 1);
 
+    private static final UUID EARLIER = new UUID(0, 1);
+    private static final UUID BRANCH = new UUID(2, 1);
+
+    private DirectoryStore objects;
+    private BackupStore store;
+
+    @BeforeEach
+    void createStore(@TempDir Path folder) {
+        objects = new DirectoryStore(folder);
+        store = StoreIdentity.probe(objects, "paris", folder.toString());
+    }
+
     @ParameterizedTest
     @CsvSource({"10, 1", "90, 0"})
-    void anEndIsADoubtUnlessARevertedSourceHasContinuedTheChain(
-            long takenAtMs, int doubts, @TempDir Path folder) {
-        DirectoryStore objects = new DirectoryStore(folder);
-        BackupStore store = StoreIdentity.probe(objects, "paris", folder.toString());
-        StoredChain chain = new StoredChain(objects, CHAIN, new byte[32]);
-        BackupId held = new BackupId(CHAIN, 1);
+    void anEndIsADoubtUnlessARevertedSourceHasContinuedTheChain(long takenAtMs, int doubts) {
+        publish(new BackupId(CHAIN, 1), takenAtMs, List.of());
+
+        assertThat(doubts()).hasSize(doubts);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true", "false"})
+    void aChainThatARevertedSourceHasLeftIsNotUpToDate(boolean inNewChain) {
+        publish(new BackupId(EARLIER, 1), 10, List.of());
+        publish(new BackupId(CHAIN, 1), 90, List.of(EARLIER));
+        assertThat(doubts()).isEmpty();
+
+        UUID next = inNewChain ? BRANCH : EARLIER;
+        publish(new BackupId(next, 2), 100, inNewChain ? List.of(EARLIER) : List.of());
+
+        assertThatThrownBy(this::doubts).hasMessageContaining("continues in chain " + next);
+    }
+
+    private StoredChain chain(UUID id) {
+        return new StoredChain(objects, id, new byte[32]);
+    }
+
+    /** With a record that ends its chain at 50 ms. */
+    private void publish(BackupId id, long takenAtMs, List<UUID> predecessors) {
+        StoredChain chain = chain(id.chain());
         ChainRecords.put(
                 chain,
                 new ChainRecord(
                         50,
-                        new ChainRecord.Lineage(CHAIN, CHAIN, 0, List.of(), Optional.empty()),
+                        new ChainRecord.Lineage(CHAIN, CHAIN, 0, predecessors, Optional.empty()),
                         new ChainRecord.Status(
                                 "db", false, Optional.of(1L), Optional.empty(), List.of()),
                         0,
@@ -52,7 +86,7 @@ class SourceCheckTest {
         chain.publish(
                 new Manifest(
                         new Backup(
-                                held,
+                                id,
                                 new ChainTerms(
                                         0,
                                         1 << 30,
@@ -71,13 +105,17 @@ class SourceCheckTest {
                                 0,
                                 true),
                         List.of()));
+    }
+
+    private List<String> doubts() {
         var job = new BackupJob.Follow(store, 1, 0, true, List.of(), true);
         var config =
                 new WorkerConfig(BackupSettings.ofEnvironment(Optional.empty(), Map.of()), 0, 0);
 
         try (Workshop shop = new Workshop(config, null)) {
-            assertThat(new SourceCheck(shop, job, id -> chain).check(List.of(held)).doubts())
-                    .hasSize(doubts);
+            return new SourceCheck(shop, job, this::chain)
+                    .check(List.of(new BackupId(CHAIN, 1)))
+                    .doubts();
         }
     }
 }
