@@ -102,6 +102,24 @@ public final class ChainKeys {
         return copies.stream().max(Comparator.comparingInt(copy -> copy.version().rank()));
     }
 
+    /**
+     * The oldest copy of some undamaged chain under that key. Every chain begins under a checked
+     * version, so no later one is returned.
+     */
+    public static Optional<WrappedKey> anyChecked(
+            ObjectStore store, KeyWrapper wrapper, String key) {
+        return StoredChain.all(store).stream()
+                .map(chain -> new ChainKeys(store, chain, wrapper, key::equals))
+                .filter(chain -> chain.parsed.size() >= chain.numbers.size())
+                .flatMap(
+                        chain ->
+                                chain.copies.stream()
+                                        .min(Comparator.comparingInt(copy -> copy.version().rank()))
+                                        .stream())
+                .map(Copy::wrapped)
+                .findFirst();
+    }
+
     /** Why there is no {@link #newest}. */
     public MirachException failure() {
         return failure.orElseGet(() -> Sealed.damaged(names.key(1), "is missing"));

@@ -3,6 +3,7 @@ package io.mirach.backup.worker;
 import io.mirach.admin.backup.work.BackupJob;
 import io.mirach.admin.backup.work.JobStep;
 import io.mirach.admin.backup.work.Problems;
+import io.mirach.backup.chain.ChainKeys;
 import io.mirach.backup.chain.Download;
 import io.mirach.backup.chain.Marks;
 import io.mirach.backup.chain.PackedManifest;
@@ -14,6 +15,7 @@ import io.mirach.model.backup.HeldBackup;
 import io.mirach.model.backup.Manifest;
 import io.mirach.model.backup.Region;
 import io.mirach.model.backup.WrappedChainKey;
+import io.mirach.model.backup.WrappedKey;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.scheduler.Scheduler;
@@ -120,7 +122,7 @@ final class BackingUp {
                                             new WrappedChainKey(
                                                     1,
                                                     source.rotation(),
-                                                    keys.first(id, terms, source.sample()));
+                                                    keys.first(id, terms, sample(store, source)));
                                     running.log(new JobStep.Wrapped(id, first));
                                     return first;
                                 });
@@ -134,6 +136,13 @@ final class BackingUp {
             terms.origin().ifPresent(origin -> Marks.putPromoted(store, origin, id));
         }
         return chain;
+    }
+
+    /** From level 5 on, only a key that came with a promotion has none. */
+    private Optional<WrappedKey> sample(ObjectStore store, BackupJob.Source source) {
+        return source.sample().isPresent() || source.description().isEmpty()
+                ? source.sample()
+                : ChainKeys.anyChecked(store, shop.keys(), source.backup().terms().key());
     }
 
     /** It is read each time, which also shows that the store has kept it. */

@@ -3,6 +3,7 @@ package io.mirach.backup.worker;
 import static io.mirach.backup.Failures.fails;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mirach.backup.chain.ChainKeys;
 import io.mirach.backup.key.KeyFiles;
 import io.mirach.backup.store.DirectoryStore;
 import io.mirach.backup.store.StoreIdentity;
@@ -64,6 +65,14 @@ class DataKeysTest {
                                         Optional.empty())))
                 .extracting(files::versionOf)
                 .containsOnly(files.versionOf(first.wrapped()));
+    }
+
+    @Test
+    void anAdoptedKeyGoesByTheCheckedVersionThoughTheStoreHasANewerOne() {
+        keys.putNewest(CHAIN, first);
+
+        assertThat(ChainKeys.anyChecked(keys.store(), files, key)).contains(first.wrapped());
+        assertThat(ChainKeys.anyChecked(keys.store(), files, files.create())).isEmpty();
     }
 
     @Test
