@@ -12,6 +12,7 @@ import io.mirach.model.BlockRange;
 import io.mirach.model.backup.Backup;
 import io.mirach.model.backup.Manifest;
 import io.mirach.model.backup.Piece;
+import io.mirach.model.backup.Region;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.util.List;
@@ -156,6 +157,21 @@ public final class StoredChain {
 
     public UUID id() {
         return names.chain();
+    }
+
+    /** Whether the store lists all parts that a backup added to these regions. */
+    public boolean hasParts(long number, List<Region> regions) {
+        Set<String> listed = Set.copyOf(ifSound(() -> store.list(names.parts())).orElse(List.of()));
+        for (Region region : regions) {
+            for (Piece piece : region.pieces()) {
+                for (int i = 0; piece.number() == number && i < piece.parts(); i++) {
+                    if (!listed.contains(names.part(region.index(), piece, i))) {
+                        return false;
+                    }
+                }
+            }
+        }
+        return true;
     }
 
     /** Fails with NO_SUCH_BACKUP if it is absent. */

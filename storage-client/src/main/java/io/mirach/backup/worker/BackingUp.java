@@ -68,6 +68,15 @@ final class BackingUp {
                 throw unknown.differs(previous.orElseThrow().backup().id());
             }
             List<Region> changed = new ArrayList<>(source.uploaded());
+            // A reverted cluster may have forgotten that it deleted them.
+            if (!changed.isEmpty() && !chain.hasParts(source.backup().id().number(), changed)) {
+                throw abandoned(
+                        Optional.empty(),
+                        new MirachException(
+                                        ErrorCode.BACKUP_DAMAGED,
+                                        "the store lacks parts that an earlier attempt uploaded")
+                                .withRemedy("the next backup uploads them again"));
+            }
             if (!job.complete()) {
                 upload(chain, source, previous, changed);
                 running.closeSnapshots();

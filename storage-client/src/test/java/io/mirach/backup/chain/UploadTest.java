@@ -36,6 +36,16 @@ class UploadTest {
     }
 
     @Test
+    void aPartThatVanishesBetweenTwoAttemptsIsNoticed() {
+        source.write(0, 1).upload(source.begin());
+        assertThat(source.chain.hasParts(1, source.finished)).isTrue();
+
+        store.objects.clear();
+
+        assertThat(source.chain.hasParts(1, source.finished)).isFalse();
+    }
+
+    @Test
     void fourThousandScatteredWritesCostOnePartAndTheManifest() {
         Source large = new Source(store, 1, 1 << 18, 1 << 18).write(0, 4100);
         large.lockedUntilMs = 1000;
