@@ -190,6 +190,7 @@ final class Search {
             requireNoneHidden(chain, begun, unreadable);
             Optional<Backup> backup = in(chain.chain());
             if (backup.isPresent()) {
+                requireNoLaterBranch(chain, backup.get(), chains, own);
                 warnings.addAll(chain.warnings(all));
                 records.after(chain.chain()).stream()
                         .filter(
@@ -209,6 +210,25 @@ final class Search {
             }
         }
         throw Candidate.notFound(wanted(), all);
+    }
+
+    /** A reverted cluster may have forgotten the chosen chain, and gone on in an earlier one. */
+    private void requireNoLaterBranch(
+            Candidate chosen, Backup backup, List<Candidate> chains, Optional<Candidate> own) {
+        for (Candidate other : chains) {
+            // Its own log may not know a chain's newest backup.
+            boolean mayBeLater =
+                    other.newestAtMs() > backup.takenAtMs() || own.equals(Optional.of(other));
+            if (number.isEmpty()
+                    && mayBeLater
+                    && other.isSameCluster(chosen)
+                    && other.begunAtMs() < chosen.begunAtMs()
+                    && in(other.chain())
+                            .filter(its -> its.takenAtMs() > backup.takenAtMs())
+                            .isPresent()) {
+                throw Candidate.ambiguous(source, List.of(chosen, other));
+            }
+        }
     }
 
     private boolean isNamed(ListedChain.Summary chain) {

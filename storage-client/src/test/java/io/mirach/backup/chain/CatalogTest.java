@@ -377,6 +377,17 @@ class CatalogTest {
         assertFails(ErrorCode.CONFLICT, () -> newest("disk"));
         record(running, "disk", lineage(running, CLUSTER));
         assertFails(ErrorCode.CONFLICT, () -> newest("disk"));
+        if (sameVolume) {
+            ChainRecord.Status ended =
+                    new ChainRecord.Status(
+                            "disk", false, Optional.of(10L), Optional.empty(), List.of());
+            ChainRecords.put(
+                    running.chain,
+                    new ChainRecord(
+                            1_000_000, lineage(running, CLUSTER), ended, 0, List.of(), List.of()),
+                    0);
+            assertFails(ErrorCode.CONFLICT, () -> newest("disk"));
+        }
     }
 
     @Test

@@ -234,12 +234,16 @@ public final class Choosing {
         try {
             Chosen found = ask(chain, atMs, Optional.empty());
             BackupId id = found.backup().id();
-            if (logged.equals(Optional.of(id.number())) || isForgotten(id)) {
+            // A worker may have noticed a reversion meanwhile.
+            boolean frozen = desk.backups().chain(chain.id()).phase() == Chain.Phase.FROZEN;
+            if (logged.equals(Optional.of(id.number())) || frozen || isForgotten(id)) {
                 return found;
             }
         } catch (MirachException e) {
             // Only the log knows the time of a damaged manifest.
-            if (e.code() != ErrorCode.BACKUP_DAMAGED || atMs.isEmpty()) {
+            if (e.code() != ErrorCode.BACKUP_DAMAGED
+                    || atMs.isEmpty()
+                    || !knowsAllUntil(chain, atMs.get())) {
                 throw e;
             }
         }
@@ -249,6 +253,11 @@ public final class Choosing {
                 Optional.of(
                         logged.orElseThrow(
                                 () -> Candidate.notFound(none(chain.name()), List.of()))));
+    }
+
+    /** Backups that a reverted cluster forgot are later than all that it remembers. */
+    private boolean knowsAllUntil(Chain chain, long atMs) {
+        return chain.kept().stream().anyMatch(kept -> kept.takenAtMs() > atMs);
     }
 
     private boolean isForgotten(BackupId backup) {

@@ -201,9 +201,10 @@ final class Ledger implements Bucket.Watcher {
 
     @Override
     public void deleting(String name) {
+        world.remark("deletes object " + name);
         Taken backup = stored.remove(name);
         if (backup != null) {
-            world.trace("deletes " + backup);
+
             world.check(
                     !promised().contains(backup),
                     () -> "a backup is deleted before its time: " + backup);

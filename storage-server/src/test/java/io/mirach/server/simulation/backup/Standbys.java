@@ -147,7 +147,12 @@ final class Standbys {
                             user.requireNewest(
                                     backup,
                                     Entitlement.NEWEST,
-                                    other -> other.disk.equals(backup.disk));
+                                    other ->
+                                            other.disk.equals(backup.disk)
+                                                    && (done.caughtUp()
+                                                            || other.set.stream()
+                                                                    .noneMatch(
+                                                                            each -> each.removed)));
                         }
                         Disk disk =
                                 ledger.opened(
