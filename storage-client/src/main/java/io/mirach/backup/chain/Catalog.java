@@ -6,7 +6,6 @@ import io.mirach.admin.backup.work.Candidate;
 import io.mirach.admin.backup.work.Chosen;
 import io.mirach.backup.key.KeyWrapper;
 import io.mirach.backup.store.ObjectStore;
-import io.mirach.model.backup.Backup;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.ArrayList;
 import java.util.List;
@@ -80,12 +79,6 @@ public final class Catalog {
             Set<UUID> excluded,
             Optional<Candidate> own) {
         return new Search(shared, source, atMs, number, excluded).run(own);
-    }
-
-    /** The backup that {@link #choose} gives. */
-    public Backup find(
-            String source, Optional<Long> atMs, Optional<Long> number, Set<UUID> excluded) {
-        return choose(source, atMs, number, excluded, Optional.empty()).backup();
     }
 
     static <A, B> List<B> sideBySide(List<A> items, Function<A, B> work) {

@@ -67,7 +67,13 @@ class BackupFormatTest {
             assertThat(StoreIdentity.read(store)).isNotNull();
             Backup backup =
                     new Catalog(store, keys)
-                            .find("disk", Optional.empty(), Optional.empty(), Set.of());
+                            .choose(
+                                    "disk",
+                                    Optional.empty(),
+                                    Optional.empty(),
+                                    Set.of(),
+                                    Optional.empty())
+                            .backup();
             assertThat(backup.volume().labels().tags()).containsEntry("tier", "gold");
             StoredChain chain = StoredChain.open(store, backup.id().chain(), keys);
             new Download(chain, Source.PACE, Meter.NONE).write(chain.manifest(2), file);

@@ -53,7 +53,13 @@ class CatalogTest {
 
     /** The time of the backup that is found. */
     private long at(Object source, long atMs) {
-        return catalog.find(source.toString(), Optional.of(atMs), Optional.empty(), Set.of())
+        return catalog.choose(
+                        source.toString(),
+                        Optional.of(atMs),
+                        Optional.empty(),
+                        Set.of(),
+                        Optional.empty())
+                .backup()
                 .takenAtMs();
     }
 
@@ -64,14 +70,27 @@ class CatalogTest {
         assertThat(LongStream.of(10, 29, 30, 105, 110, 999).map(ms -> at("disk", ms)))
                 .containsExactly(10L, 20L, 30L, 50L, 110L, 120L);
         assertThat(
-                        catalog.find("disk", Optional.empty(), Optional.empty(), Set.of(second))
+                        catalog.choose(
+                                        "disk",
+                                        Optional.empty(),
+                                        Optional.empty(),
+                                        Set.of(second),
+                                        Optional.empty())
+                                .backup()
                                 .takenAtMs())
                 .isEqualTo(50);
         assertFails(ErrorCode.NO_SUCH_BACKUP, () -> at("disk", 9));
         assertFails(ErrorCode.NO_SUCH_BACKUP, () -> at("other", 999));
         assertFails(
                 ErrorCode.NO_SUCH_BACKUP,
-                () -> catalog.find("disk", Optional.empty(), Optional.of(4L), Set.of()));
+                () ->
+                        catalog.choose(
+                                        "disk",
+                                        Optional.empty(),
+                                        Optional.of(4L),
+                                        Set.of(),
+                                        Optional.empty())
+                                .backup());
         List<StoredChainView> all = catalog.chains(Optional.empty(), 9);
         assertThat(catalog.chains(Optional.of(all.get(0).id()), 9)).containsExactly(all.get(1));
     }
@@ -115,7 +134,15 @@ class CatalogTest {
         StoredChain chain = chain(0, 2).chain;
         store.objects.get(chain.names.manifest(2))[60] ^= 1;
         assertFails(ErrorCode.BACKUP_DAMAGED, () -> at("disk", 999));
-        assertThat(catalog.find("disk", Optional.empty(), Optional.of(1L), Set.of()).takenAtMs())
+        assertThat(
+                        catalog.choose(
+                                        "disk",
+                                        Optional.empty(),
+                                        Optional.of(1L),
+                                        Set.of(),
+                                        Optional.empty())
+                                .backup()
+                                .takenAtMs())
                 .isEqualTo(10);
         assertThat(catalog.backups(chain.id()))
                 .extracting(BackupView::damaged)
