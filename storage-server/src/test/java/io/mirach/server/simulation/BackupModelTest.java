@@ -24,4 +24,10 @@ class BackupModelTest {
                 .contains("promote lossless=", "fail back=", "retire key version=", "revert=")
                 .doesNotContainPattern("=[01]\\b");
     }
+
+    @Test
+    void failoversSayWhatTheyMayHaveLost(@TempDir Path folder) throws Exception {
+        assertThat(SimulationTest.simulate(folder, List.of("--backups", "0")))
+                .contains("seed 0 passed");
+    }
 }

@@ -2,6 +2,7 @@ package io.mirach.server.simulation;
 
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.simulation.backup.BackupScenario;
+import io.mirach.server.simulation.backup.FailoverStories;
 import io.mirach.server.simulation.world.SimulatedFileStore;
 import io.mirach.server.simulation.world.SimulatedScheduler;
 import io.mirach.server.simulation.world.World;
@@ -63,7 +64,8 @@ public final class Simulation {
                             : (world, folder) ->
                                     new Scenario(new SimulatedCluster(world, tenants, commands))
                                             .run(folder);
-            if (!passes(seeds[i], traces, scenario)) {
+            if (!passes(
+                    seeds[i], traces, backups && seeds[i] == 0 ? FailoverStories::run : scenario)) {
                 failures++;
                 System.out.println(
                         "replay: ops/simulate "

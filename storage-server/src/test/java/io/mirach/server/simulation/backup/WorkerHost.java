@@ -26,6 +26,7 @@ final class WorkerHost {
     final Site site;
     final Path keys;
     boolean reachesStore = true;
+    long storeDelayNanos;
 
     private final World world;
     private final Ledger ledger;
@@ -75,12 +76,18 @@ final class WorkerHost {
 
     private final class Life implements SimulatedWorker.Surroundings {
         final SimulatedProcess process = new SimulatedProcess(world, name);
-        final ObjectStore store =
-                ledger.bucket.connect(() -> isAlive() && reachesStore, this::changed);
+        final ObjectStore store = ledger.bucket.connect(this::storeAnswers, this::changed);
         final BackupWorker worker = SimulatedWorker.start(process, keys, this);
 
         private boolean isAlive() {
             return life.equals(Optional.of(this));
+        }
+
+        private boolean storeAnswers() {
+            if (storeDelayNanos > 0) {
+                world.pause(storeDelayNanos);
+            }
+            return isAlive() && reachesStore;
         }
 
         private void requireAlive() {
