@@ -229,6 +229,22 @@ final class Search {
                 throw Candidate.ambiguous(source, List.of(chosen, other));
             }
         }
+        // Or it has forgotten a later chain, which has another name.
+        for (UUID id : after(chosen.chain())) {
+            Optional<Candidate> next =
+                    summary(id)
+                            .candidate()
+                            .filter(
+                                    its ->
+                                            its.continues(chosen.chain())
+                                                    && (its.isSameCluster(chosen)
+                                                            || its.terms().origin().isEmpty()));
+            if (number.isEmpty()
+                    && next.isPresent()
+                    && in(id).filter(its -> its.takenAtMs() > backup.takenAtMs()).isPresent()) {
+                throw Candidate.ambiguous(source, List.of(chosen, next.get()));
+            }
+        }
     }
 
     private boolean isNamed(ListedChain.Summary chain) {

@@ -446,4 +446,15 @@ class CatalogTest {
 
         assertThat(newest("disk").backup().chain()).isEqualTo(source);
     }
+
+    @Test
+    void aForgottenChainWithAnotherNameAndNewerDataMakesTheNameAmbiguous() {
+        Source running = chain(0, 1);
+        record(running, "disk", lineage(running, CLUSTER));
+        recorded(50, "renamed", CLUSTER, running);
+        assertFails(ErrorCode.CONFLICT, () -> newest("disk"));
+
+        LongStream.range(0, 9).forEach(any -> running.backUp());
+        assertThat(newest("disk").backup().chain()).isEqualTo(running.chain.id());
+    }
 }
