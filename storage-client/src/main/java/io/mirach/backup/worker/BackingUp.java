@@ -136,8 +136,14 @@ final class BackingUp {
                                     return first;
                                 });
         StoredChain chain = new StoredChain(store, id, keys.unwrap(id, key));
+        // A backup has its key from the log, but a restore needs the store's copy.
+        keys.put(
+                id,
+                key,
+                source.description()
+                        .map(BackupJob.Description::lockedUntilMs)
+                        .orElse(source.backup().lockedUntilMs()));
         if (source.base().isEmpty()) {
-            keys.put(id, key);
             // Only before the chain's keys are locked, which a worker does once a week.
             if (source.backup().id().number() == 1) {
                 keys.putNewest(id, key);

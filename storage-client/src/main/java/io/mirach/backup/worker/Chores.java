@@ -44,7 +44,7 @@ final class Chores {
                                     Sweep.run(chain, job.number(), job.backups(), job.settled()),
                                     Set.of());
             default -> {
-                // Backups never read it, and a restore cannot do without.
+                // An ended chain has no backups that would repair it.
                 putKey(keys, chain, key, job);
                 Verification verification = new Verification(chain, shop.pace(), running);
                 Verification.Damage damage =
@@ -67,7 +67,7 @@ final class Chores {
 
     private static void putKey(
             DataKeys keys, StoredChain chain, WrappedChainKey key, BackupJob.Upkeep job) {
-        keys.put(chain.id(), key);
+        keys.put(chain.id(), key, job.lockedUntilMs());
         chain.lockKeys(job);
     }
 

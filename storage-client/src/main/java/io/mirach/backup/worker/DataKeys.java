@@ -1,6 +1,7 @@
 package io.mirach.backup.worker;
 
 import io.mirach.backup.chain.ChainKeys;
+import io.mirach.backup.chain.Upload;
 import io.mirach.backup.key.KeyVersion;
 import io.mirach.backup.key.KeyWrapper;
 import io.mirach.backup.store.ObjectStore;
@@ -82,9 +83,13 @@ record DataKeys(ObjectStore store, KeyWrapper wrapper) {
     }
 
     /** Unless the store has a sound copy of its version. */
-    void put(UUID chain, WrappedChainKey key) {
+    void put(UUID chain, WrappedChainKey key, long lockedUntilMs) {
         if (usable(chain, key.wrapped()).equals(key.wrapped())) {
-            new ChainKeys(store, chain, wrapper).add(key.wrapped(), key.number() == 1, 0);
+            new ChainKeys(store, chain, wrapper)
+                    .add(
+                            key.wrapped(),
+                            key.number() == 1,
+                            lockedUntilMs == 0 ? 0 : lockedUntilMs + Upload.LOCK_SPARE_MS);
         }
     }
 

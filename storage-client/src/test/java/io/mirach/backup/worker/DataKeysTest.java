@@ -39,7 +39,7 @@ class DataKeysTest {
         first =
                 new WrappedChainKey(
                         1, 0, keys.first(CHAIN, terms(Optional.empty()), Optional.empty()));
-        keys.put(CHAIN, first);
+        keys.put(CHAIN, first, 0);
         files.rotate(key);
     }
 
@@ -96,7 +96,7 @@ class DataKeysTest {
         byte[] plain = keys.unwrap(CHAIN, first);
         keys.putNewest(CHAIN, first);
         keepLine(1);
-        keys.put(CHAIN, first);
+        keys.put(CHAIN, first, 0);
         assertThat(keys.unwrap(CHAIN, first)).isEqualTo(plain);
     }
 }

@@ -165,7 +165,8 @@ class ProtectedBackupsIT {
         assertThat(all)
                 .extracting(request -> request.line().substring(0, 3))
                 .as("%s", all)
-                .containsExactlyInAnyOrder("GET", "GET", "GET", "GET", "GET", "PUT", "PUT", "PUT");
+                .containsExactlyInAnyOrder(
+                        "GET", "GET", "GET", "GET", "GET", "GET", "GET", "PUT", "PUT", "PUT");
     }
 
     private void aStoreThatIsAwayGivesAWarningAndIsCaughtUp() {

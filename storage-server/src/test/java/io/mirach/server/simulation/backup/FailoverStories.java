@@ -82,6 +82,7 @@ public final class FailoverStories {
                         FailoverStories::aPromotionFromAnEndedChainIsASplitBrainUntilAPersonEndsIt,
                         FailoverStories::aFailbackGoesByIdentityAndNotByName,
                         FailoverStories::aSlowStoreIsWaitedFor,
+                        FailoverStories::theNextBackupReplacesADamagedKeyObject,
                         FailoverStories::aSilentStoreCountsAsUnreachable,
                         FailoverStories::aHalfPublishedSetIsReported,
                         FailoverStories
@@ -273,6 +274,15 @@ public final class FailoverStories {
         stage.hostsOf(west).forEach(WorkerHost::stop);
         assertRefused(PLAIN, "no backup worker");
         assertThat(promote(NOW).caughtUp()).isFalse();
+    }
+
+    private void theNextBackupReplacesADamagedKeyObject() {
+        stage.ledger.bucket.damaged.put(
+                new ChainNames(chain().id()).key(1), Bucket.Damage.UNREADABLE);
+        volumes.write(db);
+        demote();
+        promote(LOSSLESS);
+        assertThat(west.content(west.idOf("db"))).isEqualTo(db.content);
     }
 
     private void aSecondStandbyIsNotPromotedUnawares() {
