@@ -2,6 +2,8 @@ package io.mirach.nvme;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import java.util.OptionalInt;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -11,6 +13,7 @@ import java.util.function.Supplier;
 final class AdminQueue implements Queue {
     private static final int GET_LOG_PAGE = 0x02;
     private static final int IDENTIFY = 0x06;
+    private static final int ABORT = 0x08;
     private static final int SET_FEATURES = 0x09;
     private static final int GET_FEATURES = 0x0a;
     private static final int EVENT_REQUEST = 0x0c;
@@ -35,6 +38,12 @@ final class AdminQueue implements Queue {
     private static final int QUEUE_COUNT = 0x07;
     private static final int NOTICES = 0x0b;
     private static final int KEEP_ALIVE_TIMER = 0x0f;
+    private static final int HOST_IDENTIFIER = 0x81;
+    private static final int SAVE = 1 << 31;
+    private static final int SELECT = 7 << 8;
+
+    private static final int NOT_ABORTED = 1;
+    private static final int RETAIN_EVENT = 1 << 15;
 
     private static final int MAX_LOG_BYTES = 16 << 10;
 
@@ -42,6 +51,7 @@ final class AdminQueue implements Queue {
     private final Controller controller;
     private final Subsystem subsystem;
     private final SubsystemCatalog catalog;
+    private final InertFeatures inert = new InertFeatures();
     private long keepAliveMs;
     private int configuration;
     private int notices;
@@ -73,6 +83,8 @@ final class AdminQueue implements Queue {
                         fail(command, Status.TOO_MANY_EVENT_REQUESTS);
                     }
                 }
+                // NVMe leaves it to the controller, and a write may be in a log already.
+                case ABORT -> succeed(command, NOT_ABORTED);
                 case IDENTIFY -> identify(command);
                 case GET_LOG_PAGE -> logPage(command);
                 case SET_FEATURES, GET_FEATURES -> feature(command);
@@ -120,9 +132,23 @@ final class AdminQueue implements Queue {
 
     private void feature(Command command) {
         boolean sets = command.opcode == SET_FEATURES;
-        switch (command.dword10 & 0xff) {
-            // As many submission as completion queues, each counted from 0.
-            case QUEUE_COUNT -> succeed(command, (Controller.MAX_IO_QUEUES - 1) * 0x1_0001L);
+        if ((command.dword10 & (sets ? SAVE : SELECT)) != 0) {
+            fail(command, sets ? Status.FEATURE_NOT_SAVEABLE : Status.INVALID_FIELD);
+            return;
+        }
+        int feature = command.dword10 & 0xff;
+        switch (feature) {
+            case QUEUE_COUNT -> {
+                if (sets
+                        && ((command.dword11 & 0xffff) == 0xffff
+                                || (command.dword11 >>> 16) == 0xffff)) {
+                    fail(command, Status.INVALID_FIELD);
+                } else {
+                    // As many submission as completion queues, each counted from 0.
+                    succeed(command, (Controller.MAX_IO_QUEUES - 1) * 0x1_0001L);
+                }
+            }
+            case HOST_IDENTIFIER -> hostIdentifier(command, sets);
             case NOTICES -> {
                 notices = sets ? command.dword11 : notices;
                 succeed(command, Integer.toUnsignedLong(notices));
@@ -132,7 +158,28 @@ final class AdminQueue implements Queue {
                 keepAliveMs = sets ? Integer.toUnsignedLong(command.dword11) : keepAliveMs;
                 succeed(command, keepAliveMs);
             }
-            default -> fail(command, Status.INVALID_FIELD);
+            default -> {
+                OptionalInt result =
+                        sets
+                                ? inert.set(feature, command.dword11)
+                                : inert.get(feature, command.dword11);
+                result.ifPresentOrElse(
+                        value -> succeed(command, Integer.toUnsignedLong(value)),
+                        () -> fail(command, Status.INVALID_FIELD));
+            }
+        }
+    }
+
+    /** Over fabrics it has 128 bits, and only Connect sets it. */
+    private void hostIdentifier(Command command, boolean sets) {
+        Status form = (command.dword11 & 1) == 0 ? Status.INVALID_FIELD : command.expectsData(16);
+        if (sets || form != Status.SUCCESS) {
+            fail(command, sets ? Status.SEQUENCE_ERROR : form);
+        } else {
+            UUID id = controller.hostId;
+            send(
+                    command,
+                    Unpooled.copyLong(id.getMostSignificantBits(), id.getLeastSignificantBits()));
         }
     }
 
@@ -176,10 +223,17 @@ final class AdminQueue implements Queue {
     private void logPage(Command command) {
         long bytes = 4 * ((((command.dword11 & 0xffffL) << 16) | (command.dword10 >>> 16)) + 1);
         switch (command.dword10 & 0xff) {
+            case LogPages.ERRORS -> sendLog(command, bytes, LogPages::errors);
+            case LogPages.FIRMWARE -> sendLog(command, bytes, LogPages::firmware);
             case LogPages.HEALTH ->
                     sendLog(command, bytes, () -> LogPages.health(subsystem.traffic));
-            case LogPages.CHANGED_NAMESPACES ->
-                    sendLog(command, bytes, LogPages::changedNamespaces);
+            case LogPages.CHANGED_NAMESPACES -> {
+                boolean retain = (command.dword10 & RETAIN_EVENT) != 0;
+                sendLog(
+                        command,
+                        bytes,
+                        () -> LogPages.changedNamespaces(controller.readNamespaceChanged(retain)));
+            }
             case LogPages.PATHS ->
                     sendLog(
                             command,

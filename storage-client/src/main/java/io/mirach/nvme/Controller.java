@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A request does not prove that its host still wants it. It may have waited here while the host
  * gave this controller up, repeated it on another path and wrote newer data. So a controller serves
  * only under the epoch to which it is <em>bound</em>, and binding takes a round trip to the host
- * that begins after the epoch is live. Whoever serves the host after that needs a newer epoch.
+ * that begins after the epoch is live. Whoever serves the host after that needs a newer epoch, or
+ * makes this controller {@linkplain #standDown stand down} first.
  */
 final class Controller {
     static final int MAX_IO_QUEUES = 4;
@@ -60,6 +61,10 @@ final class Controller {
     private boolean tripBegun;
     private int eventRequest = NO_REQUEST;
     private int enabledNotices;
+    private PathState state = PathState.INACCESSIBLE;
+    // 0 until the subsystem has told the first state.
+    private long states;
+    private boolean namespaceChanged;
     private boolean hostKnowsNonOptimized;
     private boolean holdsIo;
     private boolean enabled;
@@ -96,7 +101,7 @@ final class Controller {
                 return false;
             }
             holdsIo = true;
-            boolean waits = bound != null || subsystem.letsWait(hostKnowsNonOptimized);
+            boolean waits = bound != null || subsystem.letsWait(this, hostKnowsNonOptimized);
             if (bound != null || !waits) {
                 releaseHeldIo();
             }
@@ -135,8 +140,30 @@ final class Controller {
         offered = null;
     }
 
-    void pathChanged(PathState state) {
+    /**
+     * Another controller becomes the active one. Completes when no request of this one can take
+     * effect any more. A busy one has been given up by its host, so its I/O ends.
+     */
+    CompletableFuture<Void> standDown() {
+        unbind();
+        hostKnowsNonOptimized = false;
+        if (ioEnded || holdsIo || unsettled.get() > 1) {
+            endIo();
+            return settled;
+        }
+        // Also if the state stays: the host has to read it again.
         notice(Notice.PATH_CHANGED);
+        return CompletableFuture.completedFuture(null);
+    }
+
+    void enter(PathState next) {
+        if (states > 0 && next == state) {
+            return;
+        }
+        state = next;
+        if (states++ > 0) {
+            notice(Notice.PATH_CHANGED);
+        }
         if (state == PathState.INACCESSIBLE) {
             hostKnowsNonOptimized = false;
             releaseHeldIo();
@@ -146,13 +173,23 @@ final class Controller {
     /** The host reads the state of its path. */
     LogPages.Path readPath() {
         synchronized (subsystem) {
-            hostKnowsNonOptimized = subsystem.state() == PathState.NON_OPTIMIZED;
-            return new LogPages.Path(subsystem.state(), subsystem.stateChanges());
+            hostKnowsNonOptimized = state == PathState.NON_OPTIMIZED;
+            return new LogPages.Path(state, states - 1);
+        }
+    }
+
+    /** Whether the namespace has changed since the host last cleared that. */
+    boolean readNamespaceChanged(boolean retain) {
+        synchronized (subsystem) {
+            boolean changed = namespaceChanged;
+            namespaceChanged &= retain;
+            return changed;
         }
     }
 
     void notice(Notice notice) {
         synchronized (subsystem) {
+            namespaceChanged |= notice == Notice.NAMESPACE_CHANGED;
             due.add(notice);
             tellWhatIsDue();
         }
@@ -214,6 +251,26 @@ final class Controller {
         }
     }
 
+    /** An I/O queue has ended without open commands. Its number is free again. */
+    void leave(IoQueue queue) {
+        synchronized (subsystem) {
+            queues.values().remove(queue);
+        }
+    }
+
+    boolean hasAddressesOf(Peer other) {
+        return admin.peer().local().equals(other.local())
+                && admin.peer().remote().getAddress().equals(other.remote().getAddress());
+    }
+
+    boolean hasEndedIo() {
+        return ioEnded;
+    }
+
+    void onLoop(Runnable task) {
+        admin.onLoop(task);
+    }
+
     boolean isAdmittedBy(HostOrder order) {
         return admin.peer().isAdmittedBy(order)
                 && queues.values().stream()
@@ -249,10 +306,8 @@ final class Controller {
         return bound;
     }
 
-    /** Completes when none of its requests is on its way any more. */
-    CompletableFuture<Void> end() {
+    void end() {
         endIo();
         admin.finishSoon();
-        return settled;
     }
 }

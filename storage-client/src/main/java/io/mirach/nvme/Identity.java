@@ -12,6 +12,10 @@ final class Identity {
     static final int VERSION = 0x01_04_00;
     static final int NAMESPACE_ID = 1;
     static final int ANA_GROUP_ID = 1;
+    static final String FIRMWARE = "1";
+
+    /** NVMe requires a threshold, and recommends this one. */
+    static final int WARNING_KELVIN = 343;
 
     /** Not 4096: OpenStack then waits 10 s at each resize. */
     static final int SECTOR_BYTES = 512;
@@ -32,7 +36,7 @@ final class Identity {
         ByteBuf page = page();
         text(page, 4, 20, subsystem.names().namespace().toString().replace("-", "")); // SN
         text(page, 24, 40, "Mirach " + subsystem.names().volume()); // MN
-        text(page, 64, 8, "1"); // FR
+        text(page, 64, 8, FIRMWARE); // FR
         // Without multipath and ANA, Linux would repeat a request only five times.
         page.setByte(76, 0b1011); // CMIC
         page.setByte(77, Integer.numberOfTrailingZeros(Pdu.MAX_TRANSFER_BYTES / 4096)); // MDTS
@@ -46,6 +50,8 @@ final class Identity {
         page.setByte(111, 1); // CNTRLTYPE: I/O
         page.setByte(260, 0b11); // FRMW: one slot, read-only
         page.setByte(261, 0b101); // LPA: health by namespace, offsets
+        page.setShortLE(266, WARNING_KELVIN); // WCTEMP
+        page.setShortLE(268, WARNING_KELVIN + 10); // CCTEMP
         page.setShortLE(320, 50); // KAS: 5 s
         page.setByte(342, 10); // ANATT
         page.setByte(343, 0b100_0111); // ANACAP: three states, a fixed group
@@ -66,7 +72,7 @@ final class Identity {
         return page;
     }
 
-    private static void text(ByteBuf page, int index, int length, String text) {
+    static void text(ByteBuf page, int index, int length, String text) {
         page.setCharSequence(
                 index, (text + " ".repeat(length)).substring(0, length), StandardCharsets.US_ASCII);
     }

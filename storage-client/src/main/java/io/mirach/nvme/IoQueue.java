@@ -41,6 +41,7 @@ final class IoQueue implements Queue {
     private final WaitingCommands withoutMemory;
     private final Map<Integer, Transfer> transfers = new HashMap<>();
     private List<Command> held = new ArrayList<>();
+    private int openCommands;
     private int lastTag;
     private boolean retryDue;
     private boolean draining;
@@ -70,6 +71,7 @@ final class IoQueue implements Queue {
 
     @Override
     public void onCommand(Command command) {
+        openCommands++;
         Status verdict = BlockCommands.judge(command, controller.subsystem);
         if (verdict == Status.SUCCESS) {
             withoutMemory.add(command);
@@ -236,6 +238,7 @@ final class IoQueue implements Queue {
     }
 
     private void release(Command command) {
+        openCommands--;
         command.takeData().release();
         memory.release(command);
         // Not at once: this may run inside a flush, or inside takeMemory.
@@ -252,7 +255,12 @@ final class IoQueue implements Queue {
     @Override
     public void onEnd() {
         ended = true;
-        controller.endIo();
+        if (openCommands == 0) {
+            controller.leave(this);
+        } else {
+            // The host could repeat them on another queue, and be overtaken by them.
+            controller.endIo();
+        }
         memory.cancel();
         withoutMemory.drain(this::release);
         for (Transfer transfer : transfers.values()) {

@@ -6,7 +6,9 @@ import io.netty.buffer.Unpooled;
 
 /** The log pages that hosts read. */
 final class LogPages {
+    static final int ERRORS = 0x01;
     static final int HEALTH = 0x02;
+    static final int FIRMWARE = 0x03;
     static final int CHANGED_NAMESPACES = 0x04;
     static final int PATHS = 0x0c;
 
@@ -34,8 +36,21 @@ final class LogPages {
         return (bytes + DATA_UNIT_BYTES - 1) / DATA_UNIT_BYTES;
     }
 
-    static ByteBuf changedNamespaces() {
-        return Unpooled.wrappedBuffer(new byte[4096]).setIntLE(0, Identity.NAMESPACE_ID);
+    /** One unused entry: no completion has the bit that promises more about its error. */
+    static ByteBuf errors() {
+        return Unpooled.wrappedBuffer(new byte[64]);
+    }
+
+    /** The only slot is active. */
+    static ByteBuf firmware() {
+        ByteBuf page = Unpooled.wrappedBuffer(new byte[512]).setByte(0, 1);
+        Identity.text(page, 8, 8, Identity.FIRMWARE);
+        return page;
+    }
+
+    static ByteBuf changedNamespaces(boolean changed) {
+        return Unpooled.wrappedBuffer(new byte[4096])
+                .setIntLE(0, changed ? Identity.NAMESPACE_ID : 0);
     }
 
     /** One group with the one namespace. */

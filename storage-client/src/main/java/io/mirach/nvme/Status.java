@@ -17,6 +17,7 @@ public enum Status {
     OUT_OF_RANGE(0x080, true),
     CAPACITY_EXCEEDED(0x081, true),
     TOO_MANY_EVENT_REQUESTS(0x105, true),
+    FEATURE_NOT_SAVEABLE(0x10d, true),
     INCOMPATIBLE_FORMAT(0x180, false),
     INVALID_CONNECT(0x182, false),
     /** Linux 6.12 removes the disk at this, so only the meta leader's word leads to it. */

@@ -8,8 +8,10 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
 import java.time.Duration;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -17,8 +19,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * One host order at this gateway: whether it holds the host's attachment, the state of the path
- * that follows from that, and the host's one controller. Thread-safe; never blocks. Its monitor
- * also guards its controllers. The reasons are in docs/internals/nvme.md.
+ * that follows from that, and the host's controllers, of which one is active. Thread-safe; never
+ * blocks. Its monitor also guards its controllers. The reasons are in docs/internals/nvme.md.
  */
 public final class Subsystem {
     private static final Logger LOG = LoggerFactory.getLogger(Subsystem.class);
@@ -56,10 +58,12 @@ public final class Subsystem {
     private volatile HostOrder order;
     private volatile long sizeBytes;
     private @Nullable VolumeIo volume;
-    private @Nullable Controller controller;
+    // At most one for each pair of addresses. Only the active one can be bound.
+    private final List<Controller> controllers = new CopyOnWriteArrayList<>();
+    private @Nullable Controller active;
+    private long bindings;
     private CompletableFuture<Void> settled = CompletableFuture.completedFuture(null);
     private PathState state = PathState.NON_OPTIMIZED;
-    private long stateChanges;
     private boolean takingOver;
     private boolean ended;
     // For how long the path was last made inaccessible, and until when; 0 if it never was.
@@ -94,12 +98,8 @@ public final class Subsystem {
         return state;
     }
 
-    long stateChanges() {
-        return stateChanges;
-    }
-
     public synchronized boolean isConnected() {
-        return controller != null;
+        return !controllers.isEmpty();
     }
 
     /** Follows a newer map. */
@@ -107,11 +107,12 @@ public final class Subsystem {
         boolean resized = nowSizeBytes != sizeBytes;
         order = now;
         sizeBytes = nowSizeBytes;
-        if (controller != null && !controller.isAdmittedBy(now)) {
-            disconnect(controller, "its address is no longer in the order");
-        }
-        if (controller != null && resized) {
-            controller.notice(Controller.Notice.NAMESPACE_CHANGED);
+        for (Controller controller : controllers) {
+            if (!controller.isAdmittedBy(now)) {
+                disconnect(controller, "its address is no longer in the order");
+            } else if (resized) {
+                controller.notice(Controller.Notice.NAMESPACE_CHANGED);
+            }
         }
         look();
     }
@@ -127,7 +128,7 @@ public final class Subsystem {
             enter(hears ? PathState.OPTIMIZED : PathState.NON_OPTIMIZED);
         } else {
             enter(hears && !rests ? PathState.NON_OPTIMIZED : PathState.INACCESSIBLE);
-            boolean wanted = (controller != null && controller.holdsIo()) || cluster.isDue();
+            boolean wanted = (active != null && active.holdsIo()) || cluster.isDue();
             if (wanted && state == PathState.NON_OPTIMIZED) {
                 takeOver();
             }
@@ -137,16 +138,59 @@ public final class Subsystem {
     private void enter(PathState next) {
         if (next != state) {
             state = next;
-            stateChanges++;
-            if (controller != null) {
-                controller.pathChanged(next);
-            }
             cluster.changed();
+        }
+        tellStates();
+    }
+
+    private void tellStates() {
+        controllers.forEach(controller -> controller.enter(stateOf(controller)));
+    }
+
+    /** The others rank below a controller that serves, so that the host leaves them idle. */
+    private PathState stateOf(Controller controller) {
+        if (controller == active || volume == null) {
+            return state;
+        }
+        return state == PathState.OPTIMIZED ? PathState.NON_OPTIMIZED : PathState.INACCESSIBLE;
+    }
+
+    private void activate(@Nullable Controller next) {
+        Controller former = active;
+        active = next;
+        if (former != null) {
+            CompletableFuture<Void> idle = former.standDown();
+            settled = CompletableFuture.allOf(settled, idle);
+        }
+        bindActive();
+        tellStates();
+    }
+
+    /** Begins to bind the active controller, once no request of another can take effect. */
+    private void bindActive() {
+        long binding = ++bindings;
+        if (settled.isDone()) {
+            bind(binding);
+        } else if (active != null) {
+            settled = settled.thenRunAsync(() -> bind(binding), active::onLoop);
+        }
+    }
+
+    private synchronized void bind(long binding) {
+        if (binding == bindings && active != null && volume != null) {
+            active.bindTo(volume.forRequester(active.requester));
         }
     }
 
     /** Whether I/O of a controller that is not bound may wait. If so, its wait is cared for. */
-    boolean letsWait(boolean hostKnowsNonOptimized) {
+    boolean letsWait(Controller controller, boolean hostKnowsNonOptimized) {
+        if (controller != active) {
+            if (!hostKnowsNonOptimized) {
+                return false;
+            }
+            LOG.info("controller {} of {} becomes the active one", controller.id, this);
+            activate(controller);
+        }
         if (volume == null && state == PathState.NON_OPTIMIZED && hostKnowsNonOptimized) {
             takeOver();
             return true;
@@ -176,18 +220,14 @@ public final class Subsystem {
             return;
         }
         volume = granted;
-        if (controller != null) {
-            controller.bindTo(granted.forRequester(controller.requester));
-        }
+        bindActive();
         look();
         granted.closed().whenComplete((closed, reason) -> lost(reason));
     }
 
     private synchronized void lost(@Nullable Throwable reason) {
         volume = null;
-        if (controller != null) {
-            controller.unbind();
-        }
+        controllers.forEach(Controller::unbind);
         if (!ended) {
             LOG.info("holds {} no more: {}", this, String.valueOf(FutureFailure.cause(reason)));
             rest();
@@ -204,23 +244,29 @@ public final class Subsystem {
     }
 
     /**
-     * A new controller in place of the host's old one; null once the order has ended. It must not
-     * be shown to the host before {@link #settled} is done.
+     * A new controller in place of the host's old one between the same addresses; null once the
+     * order has ended. It must not be shown to the host before {@link #settled} is done.
      */
     synchronized @Nullable Controller connect(QueueConnection admin, UUID hostId) {
         HostOrder.Path path = order.pathAt(names.gateway()).orElse(null);
         if (ended || path == null) {
             return null;
         }
-        if (controller != null) {
-            disconnect(controller, "its host has connected anew");
+        for (Controller old : controllers) {
+            if (old.hasAddressesOf(admin.peer())) {
+                disconnect(old, "its host has connected anew");
+            }
         }
-        controllerPair = (controllerPair + 1) % CONTROLLER_PAIRS;
+        do {
+            controllerPair = (controllerPair + 1) % CONTROLLER_PAIRS;
+        } while (controllers.stream().anyMatch(each -> (each.id - 1) / 2 == controllerPair));
         int id = 2 * controllerPair + (path.even() ? 2 : 1);
-        controller = new Controller(this, id, hostId, admin);
-        if (volume != null) {
-            controller.bindTo(volume.forRequester(controller.requester));
+        Controller controller = new Controller(this, id, hostId, admin);
+        controllers.add(controller);
+        if (active == null || active.hasEndedIo()) {
+            activate(controller);
         }
+        tellStates();
         cluster.changed();
         return controller;
     }
@@ -231,15 +277,21 @@ public final class Subsystem {
     }
 
     synchronized @Nullable Controller controller(int id) {
-        return controller != null && controller.id == id ? controller : null;
+        return controllers.stream().filter(each -> each.id == id).findFirst().orElse(null);
     }
 
     /** Ends a controller and its connections, unless that was done before. */
     synchronized void disconnect(Controller which, String why) {
-        if (which == controller) {
+        if (controllers.remove(which)) {
             LOG.info("controller {} of {} ends: {}", which.id, this, why);
-            controller = null;
-            settled = CompletableFuture.allOf(settled, which.end());
+            which.end();
+            if (which == active) {
+                activate(
+                        controllers.stream()
+                                .filter(each -> !each.hasEndedIo())
+                                .findFirst()
+                                .orElse(null));
+            }
             cluster.changed();
         }
     }
@@ -247,9 +299,7 @@ public final class Subsystem {
     /** The order no longer names this gateway, or the gateway ends. */
     public synchronized void end(String why) {
         ended = true;
-        if (controller != null) {
-            disconnect(controller, why);
-        }
+        controllers.forEach(controller -> disconnect(controller, why));
     }
 
     @Override

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.mirach.nbd.SparseVolume;
+import java.io.IOException;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -42,8 +44,21 @@ class EndOfIoTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void theEndOfAnyConnectionCancelsTheControllersRequests(boolean admin) {
+        volume.hold();
+        host.io().sendWrite(1, 0, new byte[512]);
+        host.syncIo();
         assertThat(volume.newestRequester().isCancelled()).isFalse();
         (admin ? host.admin() : host.io()).close();
         await().until(volume.newestRequester()::isCancelled);
+    }
+
+    @Test
+    void anIdleQueueEndsAloneAndItsNumberIsFreeAgain() throws IOException {
+        RawHost other = target.connecting(2, host.controller(), false);
+        assertThat(other.answer().status()).isZero();
+        assertThat(host.io().call(HostPdus.io(0x02, 1, 0, 512)).status()).isZero();
+        host.io().hangUp();
+        await().until(() -> target.connecting(1, host.controller(), false).answer().status() == 0);
+        assertThat(other.call(HostPdus.io(0x02, 1, 0, 512)).status()).isZero();
     }
 }

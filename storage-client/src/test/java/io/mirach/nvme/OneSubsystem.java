@@ -51,7 +51,7 @@ final class OneSubsystem implements AutoCloseable, Subsystem.Cluster, SubsystemC
     }
 
     final Subsystem subsystem;
-    final NvmeAddress address;
+    NvmeAddress address;
     final MemoryBudget budget = new MemoryBudget(0, MEMORY_BYTES);
     final ConcurrentLinkedQueue<CompletableFuture<VolumeIo>> takeovers =
             new ConcurrentLinkedQueue<>();
@@ -113,6 +113,11 @@ final class OneSubsystem implements AutoCloseable, Subsystem.Cluster, SubsystemC
     void pass(Duration time) {
         nanos.addAndGet(time.toNanos());
         subsystem.look();
+    }
+
+    /** Later connections go to another address of the gateway. */
+    void useAnotherNetwork() {
+        address = server.listen(NvmeAddress.parse("nvme://127.0.0.1:0"));
     }
 
     RawHost open(boolean digests) {

@@ -142,6 +142,12 @@ final class RawHost implements AutoCloseable {
         }
     }
 
+    /** Returns once the target has closed its side too. */
+    void hangUp() throws IOException {
+        socket.shutdownOutput();
+        awaitEnd();
+    }
+
     boolean hasUnread() {
         try {
             return in.available() > 0;
