@@ -1,13 +1,16 @@
 package io.mirach.cli.host;
 
+import io.mirach.admin.AdminCall;
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.HostOrderView;
+import io.mirach.admin.Routes;
 import io.mirach.admin.VolumeView;
 import io.mirach.cli.ChangeCommand;
 import io.mirach.host.KeptDisks;
 import io.mirach.host.Machine;
 import io.mirach.host.NvmeHost;
 import io.mirach.model.HostOrder;
+import io.mirach.model.SnapshotName;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeName;
 import io.mirach.protocol.ErrorCode;
@@ -28,7 +31,9 @@ abstract class DiskCommand extends ChangeCommand {
     // Two announcements of a gateway.
     private static final Duration NEWS_OF_PATHS = Duration.ofSeconds(6);
 
-    @Parameters(paramLabel = "VOLUME", description = "The volume's name.")
+    @Parameters(
+            paramLabel = "VOLUME[@SNAPSHOT]",
+            description = "The volume, or one of its snapshots.")
     String name = "";
 
     final Machine machine;
@@ -52,6 +57,38 @@ abstract class DiskCommand extends ChangeCommand {
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);
         }
+    }
+
+    final Optional<SnapshotName> snapshot() {
+        return SnapshotName.parse(name);
+    }
+
+    /** Empty unless a snapshot is named. */
+    final Optional<SnapshotClone> snapshotClone(AdminClient client, String host) {
+        return snapshot()
+                .map(
+                        snapshot -> {
+                            UUID cluster = clusterId(client);
+                            return new SnapshotClone(
+                                    client, cluster, snapshot, host, kept.find(cluster, name));
+                        });
+    }
+
+    final Source source(AdminClient client, String host) {
+        return snapshotClone(client, host)
+                .map(SnapshotClone::source)
+                .orElseGet(() -> new Source.Existing(client.volume(name)));
+    }
+
+    /** The calls for a volume. */
+    abstract List<AdminCall> volumeRequests();
+
+    @Override
+    protected final List<AdminCall> requests() {
+        // The further calls for a snapshot depend on its id.
+        return snapshot()
+                .map(snapshot -> List.of(AdminCall.get(Routes.of(snapshot))))
+                .orElseGet(this::volumeRequests);
     }
 
     final String checkedName() {

@@ -32,7 +32,7 @@ import picocli.CommandLine.ParameterException;
 @Command(
         name = "map",
         description = {
-            "Map a volume to a block device on this host by NVMe/TCP.",
+            "Map a volume or snapshot to a block device on this host by NVMe/TCP.",
             "The command needs root, and prints the device's path in /dev. By"
                     + " default, this host gets exclusive access. Run the command again to"
                     + " add missing paths. See docs/nvme.md."
@@ -42,6 +42,7 @@ import picocli.CommandLine.ParameterException;
             "Examples:",
             "  mirach map db",
             "  mirach map db --persistent",
+            "  mirach map db@monday                 a snapshot, always read-only",
             "  mirach map db --gateway host7 --gateway host8",
             "  mkfs.ext4 \"$(mirach map db)\""
         })
@@ -130,7 +131,11 @@ final class MapCommand extends DiskCommand {
             throw new ParameterException(
                     spec.commandLine(), "--read-only and --shared exclude each other");
         }
-        return readOnly
+        if (shared && snapshot().isPresent()) {
+            throw new ParameterException(
+                    spec.commandLine(), "a snapshot is read-only: leave out --shared");
+        }
+        return readOnly || snapshot().isPresent()
                 ? Attachment.Mode.READ_ONLY
                 : shared ? Attachment.Mode.SHARED : Attachment.Mode.READ_WRITE;
     }
@@ -148,7 +153,7 @@ final class MapCommand extends DiskCommand {
     }
 
     @Override
-    protected List<AdminCall> requests() {
+    List<AdminCall> volumeRequests() {
         limit();
         return List.of(
                 VolumeAdminCalls.orderHost(
@@ -181,11 +186,17 @@ final class MapCommand extends DiskCommand {
     @Override
     protected List<AdminCall> changes(AdminClient client) {
         String host = HostIdentity.proposed(machine).nqn();
-        Optional<HostOrderView> before = orderOf(client.volume(name), host);
+        Source source = source(client, host);
+        Optional<HostOrderView> before = source.existing().flatMap(volume -> orderOf(volume, host));
         List<GatewayChoice> paths = choose(client, before);
         List<String> at = paths.stream().map(GatewayChoice::gateway).toList();
-        return List.of(
-                VolumeAdminCalls.orderHost(name, request(host, at, ownAddresses(paths, before))));
+        return source.callsEndingWith(
+                VolumeAdminCalls.orderHost(
+                        source.volume(), request(host, at, ownAddresses(paths, before))));
+    }
+
+    private String inTheWay(Source source) {
+        return String.join(", ", source.existing().map(this::inTheWay).orElse(List.of()));
     }
 
     private List<String> inTheWay(VolumeView volume) {
@@ -208,7 +219,7 @@ final class MapCommand extends DiskCommand {
 
     @Override
     protected void checkForOldCluster(AdminClient client) {
-        String others = String.join(", ", inTheWay(client.volume(name)));
+        String others = inTheWay(source(client, HostIdentity.proposed(machine).nqn()));
         if (!others.isEmpty() && !force) {
             throw new MirachException(
                             ErrorCode.VOLUME_IN_USE, "volume " + name + " is held by " + others)
@@ -218,11 +229,11 @@ final class MapCommand extends DiskCommand {
 
     @Override
     protected String check(AdminClient client) {
-        VolumeView volume = client.volume(name);
         String host = HostIdentity.proposed(machine).nqn();
-        List<String> at =
-                choose(client, orderOf(volume, host)).stream().map(GatewayChoice::gateway).toList();
-        String others = String.join(", ", inTheWay(volume));
+        Source source = source(client, host);
+        Optional<HostOrderView> before = source.existing().flatMap(volume -> orderOf(volume, host));
+        List<String> at = choose(client, before).stream().map(GatewayChoice::gateway).toList();
+        String others = inTheWay(source);
         return "map volume %s by gateway %s%s"
                 .formatted(
                         name,
@@ -237,7 +248,22 @@ final class MapCommand extends DiskCommand {
             kept.requireUnit();
         }
         HostIdentity host = HostIdentity.of(machine);
-        VolumeView volume = client.volume(name);
+        // Wrong options are told before anything is created.
+        mode();
+        limit();
+        Source source = source(client, host.nqn());
+        leaves("repeat the command, or run 'mirach unmap " + name + "'");
+        VolumeView volume = source.open();
+        try {
+            map(client, host, volume, out);
+        } catch (MirachException | ParameterException failure) {
+            source.undo(failure);
+            throw failure;
+        }
+    }
+
+    private void map(AdminClient client, HostIdentity host, VolumeView volume, PrintWriter out)
+            throws InterruptedException {
         UUID cluster = clusterId(client);
         UUID namespace = namespace(cluster, volume);
         Optional<HostOrderView> before = orderOf(volume, host.nqn());
@@ -264,9 +290,8 @@ final class MapCommand extends DiskCommand {
         }
         Optional<HostOrderView> made = Optional.empty();
         Mapped mapped;
-        leaves("repeat the command, or run 'mirach unmap " + name + "'");
         try {
-            HostOrderView order = new HostClient(client).order(name, request, limit());
+            HostOrderView order = new HostClient(client).order(volume.name(), request, limit());
             made = Optional.of(order);
             mapped = connect(host, order, paths, cluster);
         } catch (MirachException failure) {
@@ -276,7 +301,7 @@ final class MapCommand extends DiskCommand {
             if (refused || staying.isPresent() || (made.isEmpty() && before.isPresent())) {
                 throw failure;
             }
-            throw undone(failure, client, host, made);
+            throw undone(failure, client, host, volume.name(), made);
         }
         kept.startUnit(mapped.persistent());
         print(mapped, out);
@@ -312,11 +337,12 @@ final class MapCommand extends DiskCommand {
             MirachException failure,
             AdminClient client,
             HostIdentity host,
+            String volume,
             Optional<HostOrderView> made) {
         try {
             made.map(HostOrderView::subsystem).ifPresent(kernel::disconnect);
             // Also if there is no order: it may be on its way.
-            new HostClient(client).withdraw(name, host.nqn());
+            new HostClient(client).withdraw(volume, host.nqn());
         } catch (MirachException also) {
             return failure.withRemedy(
                     "the order may stand: repeat the command, or run 'mirach unmap " + name + "'");

@@ -31,53 +31,79 @@ final class UnmapCommand extends DiskCommand {
     /**
      * @param order empty if the host was fenced, or the volume is deleted
      * @param volume its name by now; empty if that is unknown
+     * @param ofSnapshot present if that volume is a snapshot's clone, which goes too
      */
     private record Mapping(
-            UUID namespace, Optional<HostOrderView> order, Optional<String> volume) {}
+            UUID namespace,
+            Optional<HostOrderView> order,
+            Optional<String> volume,
+            Optional<SnapshotClone> ofSnapshot) {}
 
     UnmapCommand(Machine machine) {
         super(machine);
     }
 
     @Override
-    protected List<AdminCall> requests() {
+    List<AdminCall> volumeRequests() {
         checkedName();
         return HostIdentity.storedNqn(machine).stream()
                 .map(host -> VolumeAdminCalls.withdrawHost(name, host))
                 .toList();
     }
 
-    private Mapping find(AdminClient client) {
+    /** Empty for a snapshot of which this host has nothing. */
+    private Optional<Mapping> find(AdminClient client) {
         UUID cluster = clusterId(client);
         Optional<String> host = HostIdentity.storedNqn(machine);
         Optional<UUID> mapped = kept.find(cluster, name);
+        if (snapshot().isPresent()) {
+            return host.flatMap(nqn -> snapshotClone(client, nqn))
+                    .flatMap(UnmapCommand::ofClone)
+                    .or(() -> mapped.map(namespace -> ofNamespace(client, namespace)));
+        }
         try {
             VolumeView volume = client.volume(name);
             UUID namespace = namespace(cluster, volume);
             Optional<HostOrderView> order = host.flatMap(nqn -> orderOf(volume, nqn));
             if (order.isPresent() || mapped.orElse(namespace).equals(namespace)) {
-                return new Mapping(namespace, order, Optional.of(name));
+                return Optional.of(
+                        new Mapping(namespace, order, Optional.of(name), Optional.empty()));
             }
         } catch (MirachException e) {
             if (e.code() != ErrorCode.NO_SUCH_VOLUME || mapped.isEmpty()) {
                 throw e;
             }
         }
-        // It was deleted or renamed while this host had its disk.
-        UUID namespace = mapped.orElseThrow();
+        return mapped.map(namespace -> ofNamespace(client, namespace));
+    }
+
+    private static Optional<Mapping> ofClone(SnapshotClone clone) {
+        return clone.find()
+                .map(
+                        volume ->
+                                new Mapping(
+                                        namespace(clone.cluster(), volume),
+                                        orderOf(volume, clone.host()),
+                                        Optional.of(volume.name()),
+                                        Optional.of(clone)));
+    }
+
+    /** For a volume that was deleted or renamed while this host had its disk. */
+    private Mapping ofNamespace(AdminClient client, UUID namespace) {
+        Optional<String> host = HostIdentity.storedNqn(machine);
         Optional<HostOrderView> found =
                 new HostClient(client)
                         .all().stream()
                                 .filter(order -> order.namespace().equals(namespace))
                                 .filter(order -> host.equals(Optional.of(order.host())))
                                 .findFirst();
-        return new Mapping(namespace, found, found.map(HostOrderView::volume));
+        return new Mapping(namespace, found, found.map(HostOrderView::volume), Optional.empty());
     }
 
     @Override
     protected List<AdminCall> changes(AdminClient client) {
         return find(client)
-                .volume()
+                .flatMap(Mapping::volume)
                 .flatMap(
                         volume ->
                                 HostIdentity.storedNqn(machine)
@@ -88,14 +114,25 @@ final class UnmapCommand extends DiskCommand {
 
     @Override
     protected String check(AdminClient client) {
-        Mapping mapping = find(client);
-        requireUnused(mapping.namespace(), "the disk of volume " + name);
+        find(client)
+                .ifPresent(
+                        mapping ->
+                                requireUnused(mapping.namespace(), "the disk of volume " + name));
         return "unmap volume " + name;
     }
 
     @Override
     void changeDisk(AdminClient client, PrintWriter out) throws InterruptedException {
-        Mapping mapping = find(client);
+        Optional<Mapping> mapping = find(client);
+        boolean was = mapping.isPresent() && unmap(client, mapping.get());
+        out.println(
+                (snapshot().isPresent() ? "snapshot " : "volume ")
+                        + name
+                        + (was ? " is unmapped" : " is not mapped here"));
+    }
+
+    /** Returns whether it was mapped. */
+    private boolean unmap(AdminClient client, Mapping mapping) throws InterruptedException {
         UUID namespace = mapping.namespace();
         Optional<HostOrderView> order = mapping.order();
         if (order.isPresent()) {
@@ -119,11 +156,7 @@ final class UnmapCommand extends DiskCommand {
         }
         // A path that showed no disk, or that the unit was just adding.
         order.map(HostOrderView::subsystem).ifPresent(kernel::disconnect);
-        out.println(
-                "volume "
-                        + name
-                        + (order.isEmpty() && subsystems.isEmpty()
-                                ? " is not mapped here"
-                                : " is unmapped"));
+        mapping.ofSnapshot().ifPresent(clone -> mapping.volume().ifPresent(clone::delete));
+        return order.isPresent() || !subsystems.isEmpty();
     }
 }
