@@ -21,6 +21,9 @@ public record VolumeLabels(@HasDefault String project, @HasDefault Map<String, S
     /** The tag of a volume that an import is filling. */
     public static final String UNFINISHED_IMPORT = "unfinished-import";
 
+    /** The tag of a clone through which a host reads a snapshot. Its name begins with "mapped-". */
+    public static final String MAPPED_SNAPSHOT = "mapped-snapshot";
+
     public static final int MAX_TAGS = 32;
     private static final int MAX_VALUE_CHARS = 255;
     private static final Pattern KEY = Pattern.compile("[a-z0-9][a-z0-9._/-]{0,62}");

@@ -27,7 +27,7 @@ import java.util.function.Supplier;
  */
 record SnapshotClone(
         AdminClient client, UUID cluster, SnapshotName snapshot, String host, Optional<UUID> kept) {
-    private static final String TAG = "mapped-snapshot";
+    private static final String TAG = VolumeLabels.MAPPED_SNAPSHOT;
 
     private String suffix() {
         return "-" + Sha256.ofText(host).substring(0, 16);
@@ -110,15 +110,15 @@ record SnapshotClone(
                 .or(() -> client.volumes().stream().filter(earlier.and(this::isOwn)).findFirst());
     }
 
-    /** Permanently if the user's role allows that. A backup policy may have given it snapshots. */
+    /** Permanently if the user's role allows that. */
     void delete(String name) {
         try {
-            client.deleteVolume(name, true);
+            client.deleteVolume(name, false);
         } catch (MirachException e) {
             if (e.code() != ErrorCode.FORBIDDEN) {
                 throw e;
             }
-            client.trashVolume(name, true);
+            client.trashVolume(name, false);
         }
     }
 }

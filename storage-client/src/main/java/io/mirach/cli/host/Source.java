@@ -49,7 +49,7 @@ sealed interface Source {
 
         @Override
         public List<AdminCall> callsEndingWith(AdminCall mapping) {
-            AdminCall trashing = VolumeAdminCalls.delete(volume, false, true, false);
+            AdminCall trashing = VolumeAdminCalls.delete(volume, false, false, false);
             return leftover
                     ? List.of(trashing, of.cloning(volume), mapping)
                     : List.of(of.cloning(volume), mapping);

@@ -45,8 +45,8 @@ class MapSnapshotTest extends CliOnFakeServer {
     private static final String CLONE = "POST /v1/volumes/db/clones";
     private static final String MAP = "POST /v1/volumes/" + NAME + "/hosts?wait=60s";
     private static final String REVOKE = "DELETE /v1/volumes/" + NAME + "/hosts/" + HOST;
-    private static final String DELETE = "DELETE " + Routes.deletion(NAME, true, true);
-    private static final String TRASH = "DELETE " + Routes.deletion(NAME, false, true);
+    private static final String DELETE = "DELETE " + Routes.deletion(NAME, true, false);
+    private static final String TRASH = "DELETE " + Routes.deletion(NAME, false, false);
     private static final Map<String, String> TAGS = Map.of("mapped-snapshot", "db@monday");
     private static final HostOrderView ORDER =
             new HostOrderView(

@@ -184,6 +184,19 @@ class BackupPoliciesTest {
     }
 
     @Test
+    void aMappedSnapshotIsSkippedButNotAVolumeThatInheritedItsTag() {
+        forTag("gold", MONTH);
+        Map<String, String> tags = Map.of("backup", "gold", VolumeLabels.MAPPED_SNAPSHOT, "db@s");
+        VolumeId mapped = site.create("mapped-1-ab");
+        VolumeId heir = site.create("heir");
+        label(mapped, "default", tags);
+        label(heir, "default", tags);
+        catchUp();
+        assertThat(site.backups().schedulesOf(mapped)).isEmpty();
+        assertThat(site.backups().schedulesOf(heir)).hasSize(1);
+    }
+
+    @Test
     void aRestoredVolumeIsCoveredOnceItIsComplete() {
         forTag("gold", MONTH);
         tag("gold");

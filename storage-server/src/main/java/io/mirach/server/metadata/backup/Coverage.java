@@ -133,6 +133,15 @@ public final class Coverage {
 
     /** Why it is normal that a volume gets no new schedule at present. */
     public Optional<Problem> delay(Volume volume) {
+        // A clone of such a clone inherits the tag, but has data of its own.
+        if (volume.name().startsWith("mapped-")
+                && volume.lifecycle().labels().has(VolumeLabels.MAPPED_SNAPSHOT)) {
+            return Optional.of(
+                    new Problem(
+                            ErrorCode.CONFLICT.name(),
+                            "volume " + volume.name() + " is a mapped snapshot",
+                            "it needs no backup; 'mirach unmap' deletes it"));
+        }
         if (volume.lifecycle().labels().has(VolumeLabels.UNFINISHED_IMPORT)) {
             return Optional.of(
                     new Problem(
