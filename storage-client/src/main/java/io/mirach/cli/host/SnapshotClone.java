@@ -89,7 +89,8 @@ record SnapshotClone(
                 Optional.empty(),
                 Optional.of(labels),
                 Optional.empty(),
-                false);
+                false,
+                Optional.empty());
     }
 
     /** For a dry run of {@link #create}. */
