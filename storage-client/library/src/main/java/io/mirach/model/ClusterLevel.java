@@ -62,6 +62,9 @@ public record ClusterLevel(int inForce, int required) {
     /** From this level on a volume's step is refused if a recovery precedes it in the log. */
     public static final int RECOVERY_GUARD = 5;
 
+    /** From this level on clones of snapshots with the same content share one layer. */
+    public static final int SHARED_LAYERS = 5;
+
     /** From this level on a reverted cluster continues its backups in new chains. */
     public static final int REVERSIONS = 5;
 

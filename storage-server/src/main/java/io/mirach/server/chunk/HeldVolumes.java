@@ -77,7 +77,13 @@ public record HeldVolumes(List<Entry> volumes, boolean more) {
                 .flatMap(
                         layer ->
                                 tables.snapshotsOf(layer).stream()
-                                        .map(id -> new Origin(layer.volume(), id, false)))
+                                        .map(
+                                                id ->
+                                                        new Origin(
+                                                                layer.volume(),
+                                                                id,
+                                                                false,
+                                                                Optional.empty())))
                 .findFirst();
     }
 }

@@ -23,13 +23,18 @@ final class CloneChanges {
 
     static MetaTransition create(
             MetaState state, ClusterImage image, VolumeCommand.CloneVolume command) {
+        return refusal(state, image, command)
+                .orElseGet(() -> onSnapshot(state, image, command, Optional.empty()));
+    }
+
+    /** Why that snapshot cannot be cloned. */
+    static Optional<MetaTransition> refusal(
+            MetaState state, ClusterImage image, VolumeCommand.CloneVolume command) {
         Volume parent = image.volumes().get(command.parent());
-        Optional<MetaTransition> refusal =
-                (parent != null && parent.keepsSnapshots()
-                                ? SnapshotChanges.notOpen(state, parent)
-                                : SnapshotChanges.notAvailable(state, parent, command.parent()))
-                        .or(() -> RetentionChanges.notReady(state, parent, command.snapshot()));
-        return refusal.orElseGet(() -> onSnapshot(state, image, command));
+        return (parent != null && parent.keepsSnapshots()
+                        ? SnapshotChanges.notOpen(state, parent)
+                        : SnapshotChanges.notAvailable(state, parent, command.parent()))
+                .or(() -> RetentionChanges.notReady(state, parent, command.snapshot()));
     }
 
     static MetaTransition createOfHead(
@@ -68,14 +73,18 @@ final class CloneChanges {
                                 command.name(),
                                 command.sizeBytes().orElse(parent.sizeBytes()),
                                 command.createdAtMs(),
-                                command.settings()));
+                                command.settings()),
+                        Optional.empty());
         return cloned.reply().code() == ErrorCode.OK
                 ? cloned
                 : MetaTransition.refuse(state, cloned.reply().code(), cloned.reply().detail());
     }
 
-    private static MetaTransition onSnapshot(
-            MetaState state, ClusterImage image, VolumeCommand.CloneVolume command) {
+    static MetaTransition onSnapshot(
+            MetaState state,
+            ClusterImage image,
+            VolumeCommand.CloneVolume command,
+            Optional<Long> inPlaceOf) {
         Volume parent = image.volumes().get(command.parent());
         Snapshot snapshot = parent.snapshot(command.snapshot()).orElseThrow();
         if (image.volumes().holderOf(command.name()).isPresent()) {
@@ -119,7 +128,8 @@ final class CloneChanges {
                                     .map(limits -> limits.applyTo(parent.limits()))
                                     .orElse(parent.limits()),
                             Optional.empty(),
-                            Optional.of(new Origin(parent.id(), snapshot.id(), flattens)),
+                            Optional.of(
+                                    new Origin(parent.id(), snapshot.id(), flattens, inPlaceOf)),
                             // Nor around its quota.
                             Lifecycle.NEW.with(labels));
         } catch (IllegalArgumentException e) {
@@ -167,7 +177,7 @@ final class CloneChanges {
                         .filter(
                                 clone ->
                                         snapshot.isEmpty()
-                                                || clone.origin().orElseThrow().snapshot()
+                                                || clone.origin().orElseThrow().source()
                                                         == snapshot.get().id())
                         .sorted(Comparator.comparing(Volume::name))
                         .toList();

@@ -48,7 +48,7 @@ public final class Cuts {
                 .filter(snapshot -> clonesOn(image, parent, snapshot.id()).findAny().isPresent());
     }
 
-    private static Stream<Volume> clonesOn(ClusterImage image, Volume parent, long snapshot) {
+    static Stream<Volume> clonesOn(ClusterImage image, Volume parent, long snapshot) {
         return image.clonesOf(parent.id())
                 .filter(clone -> clone.state() != Volume.State.DELETING)
                 .filter(clone -> clone.origin().orElseThrow().snapshot() == snapshot);

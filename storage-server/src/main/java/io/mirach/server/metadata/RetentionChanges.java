@@ -31,21 +31,30 @@ final class RetentionChanges {
             return refusal.get();
         }
         Snapshot snapshot = volume.snapshot(command.snapshot()).orElseThrow();
-        return kept(state, volume, snapshot, command.atMs())
-                .or(
-                        () ->
-                                deferred
-                                        ? Optional.empty()
-                                        : CloneChanges.cloned(
-                                                state, image, volume, Optional.of(snapshot)))
-                .orElseGet(
-                        () ->
-                                MetaTransition.to(
-                                        state,
-                                        ImageEdit.put(
-                                                image,
-                                                volume.withSnapshot(
-                                                        snapshot.in(Snapshot.State.DROPPED)))));
+        MetaTransition done =
+                kept(state, volume, snapshot, command.atMs())
+                        .or(
+                                () ->
+                                        deferred
+                                                ? Optional.empty()
+                                                : CloneChanges.cloned(
+                                                        state,
+                                                        image,
+                                                        volume,
+                                                        Optional.of(snapshot)))
+                        .orElseGet(
+                                () ->
+                                        MetaTransition.to(
+                                                state,
+                                                ImageEdit.put(
+                                                        image,
+                                                        volume.withSnapshot(
+                                                                snapshot.in(
+                                                                        Snapshot.State.DROPPED)))));
+        // A twin stays for other snapshots' clones, and so becomes trash as by a deferred deletion.
+        return !deferred && Cuts.clonesOn(image, volume, snapshot.id()).findAny().isPresent()
+                ? ProjectChanges.withinQuota(state, done)
+                : done;
     }
 
     static MetaTransition forgotten(

@@ -110,7 +110,7 @@ public final class Upkeep {
         Set<Long> cloned = new HashSet<>();
         image.clonesOf(volume.id())
                 .flatMap(clone -> clone.origin().stream())
-                .forEach(origin -> cloned.add(origin.snapshot()));
+                .forEach(origin -> cloned.addAll(List.of(origin.snapshot(), origin.source())));
         // Also for the command: a lock may be set before that is applied.
         long passedMs = expires ? nowMs : 0;
         plan.delete().stream()

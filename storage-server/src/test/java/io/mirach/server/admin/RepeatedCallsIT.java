@@ -220,6 +220,39 @@ class RepeatedCallsIT {
     }
 
     @Test
+    void clonesOfTemporarySnapshotsShareALayerOnlyWhileTheContentIsTheSame() throws Exception {
+        create("master");
+        MirachClient client = cluster.client("importing");
+        AttachedVolume master = client.attach("master", Attachment.Mode.READ_WRITE).join();
+        master.write(0, Unpooled.copyLong(1)).join();
+        long first = cloneOfMaster(client, "first", 1);
+        assertThat(cloneOfMaster(client, "same", 1)).isEqualTo(first);
+        master.write(0, Unpooled.copyLong(2)).join();
+        long written = cloneOfMaster(client, "written", 2);
+        assertThat(cloneOfMaster(client, "again", 2)).isEqualTo(written);
+        master.discard(0, 1 << 20).join();
+        cloneOfMaster(client, "discarded", 0);
+    }
+
+    /** Returns the snapshot that the clone rests on. */
+    private long cloneOfMaster(MirachClient client, String suffix, long content) throws Exception {
+        String name = "master-" + suffix;
+        call(200, "POST volumes/master/snapshots {'name': 'tmp'}");
+        call(200, "POST volumes/master/clones {'name': '" + name + "', 'snapshot': 'tmp'}");
+        call(409, "DELETE volumes/master/snapshots/tmp");
+        call(204, "DELETE volumes/master/snapshots/tmp?deferred=true");
+        assertThat(firstLong(client.attach(name, Attachment.Mode.READ_ONLY).join()))
+                .isEqualTo(content);
+        return client.newestImage(MapScope.TOPOLOGY)
+                .join()
+                .volumeNamed(name)
+                .orElseThrow()
+                .origin()
+                .orElseThrow()
+                .snapshot();
+    }
+
+    @Test
     void clonesOfOneVolumeGoSideBySideAndShareASnapshotUntilItIsWritten() throws Exception {
         create("image");
         MirachClient client = cluster.client("cloning");

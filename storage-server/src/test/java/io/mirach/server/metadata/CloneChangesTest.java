@@ -19,6 +19,7 @@ import io.mirach.server.placement.VolumeAgenda;
 import io.mirach.server.placement.VolumeStep;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 class CloneChangesTest {
@@ -299,5 +300,69 @@ class CloneChangesTest {
 
         assertThat(volume(PARENT).strictReads()).isFalse();
         assertThat(image().volumeNamed("other")).isPresent();
+    }
+
+    private long snapshot(String name) {
+        long id = apply(new SnapshotCommand.CreateSnapshot(PARENT, name, 0, false)).orThrow().id();
+        apply(new SnapshotCommand.LayerSealed(PARENT, id));
+        return id;
+    }
+
+    /** Returns what the clone rests on, after those groups found its source equal to v1. */
+    private long onTwin(long source, String name, UUID... raftGroups) {
+        return originOf(
+                apply(
+                        new CloneOnTwin(
+                                cloneOf(source, name, 2 * SIZE_BYTES),
+                                1,
+                                source,
+                                List.of(raftGroups))));
+    }
+
+    @Test
+    void aCloneOnATwinBelongsToItsSourceButKeepsOnlyTheTwin() {
+        apply(cloneOf(1, "vm1", SIZE_BYTES)).orThrow();
+        long source = snapshot("temporary");
+        assertThat(onTwin(source, "vm2")).isEqualTo(1);
+
+        assertThat(apply(new SnapshotCommand.DeleteSnapshot(PARENT, source, 0)).detail())
+                .endsWith(": vm2");
+        apply(new SnapshotCommand.DeleteSnapshotDeferred(PARENT, source, 0)).orThrow();
+        apply(new VolumeCommand.VolumeFlattened(CLONE, 1));
+        apply(new SnapshotCommand.DeleteSnapshot(PARENT, 1, 0)).orThrow();
+
+        assertThat(image().unneededSnapshots(volume(PARENT))).containsExactly(source);
+        assertThat(
+                        apply(
+                                        new CloneOnTwin(
+                                                cloneOf(source, "vm3", SIZE_BYTES),
+                                                1,
+                                                source,
+                                                List.of()))
+                                .code())
+                .isEqualTo(ErrorCode.NO_SUCH_SNAPSHOT);
+    }
+
+    @Test
+    void anOutdatedComparisonMakesAnOrdinaryClone() {
+        long source = snapshot("temporary");
+        assertThat(onTwin(source, "vm1")).as("the twin has no clone").isEqualTo(source);
+        apply(cloneOf(1, "vm2", SIZE_BYTES)).orThrow();
+        assertThat(onTwin(source, "vm3", new UUID(7, 7)))
+                .as("a group was recovered")
+                .isEqualTo(source);
+        assertThat(CloneOnTwin.candidates(image(), volume(PARENT), 2 * SIZE_BYTES)).isEmpty();
+
+        long head = volume(PARENT).head().value();
+        assertThat(headOnTwin(head, "vm4")).isEqualTo(1);
+        snapshot("later");
+        assertThat(headOnTwin(head, "vm5")).as("another head").isGreaterThan(head);
+    }
+
+    private long headOnTwin(long head, String name) {
+        MetaCommand plain =
+                new VolumeCommand.CloneHead(
+                        PARENT, Optional.empty(), name, Optional.empty(), 0, Optional.empty());
+        return originOf(apply(new CloneOnTwin(plain, 1, head, List.of())));
     }
 }

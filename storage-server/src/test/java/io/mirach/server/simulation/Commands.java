@@ -31,7 +31,7 @@ final class Commands {
                     create-snapshot create-snapshot-set snapshot-set-sealed layer-sealed
                     abort-snapshot volume-dropped roll-back delete-snapshot snapshots-forgotten
                     protect-snapshot clone-volume clone-head flatten-volume volume-flattened
-                    attach admission-installed release revoke raising raised rename-volume
+                    attach admission-installed release revoke raising raised rename-volume clone-on-twin
                     trash-volume-deferred delete-snapshot-deferred create-once all-of adopt-volume
                     stock-taken recovery-checked secure checked-order refused add-token renew-token
                     revoke-access set-project-limits enrol-gateway add-gateway remove-gateway

@@ -4,6 +4,7 @@ import io.mirach.model.Block;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Epoch;
 import io.mirach.model.GroupRecovery;
+import io.mirach.model.Origin;
 import io.mirach.model.PlacementGroup;
 import io.mirach.model.Sealing;
 import io.mirach.model.Snapshot;
@@ -252,7 +253,10 @@ final class Model {
                                 content.copy(
                                         volumes.get(origin.volume())
                                                 .snapshots
-                                                .get(origin.snapshot())));
+                                                .get(
+                                                        origin.source() == Origin.HEAD
+                                                                ? origin.snapshot()
+                                                                : origin.source())));
         return content;
     }
 

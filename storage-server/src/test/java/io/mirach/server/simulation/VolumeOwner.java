@@ -60,6 +60,7 @@ final class VolumeOwner {
                     this::cloneVolume,
                     this::cloneVolume,
                     this::cloneBriefly,
+                    this::cloneThroughSnapshots,
                     this::deleteSnapshot,
                     this::rollBack,
                     this::flatten,
@@ -191,6 +192,28 @@ final class VolumeOwner {
         keyed(
                 "clone " + volume.name() + " as " + name,
                 (api, key) -> api.clones().create(named(volume), request, key));
+    }
+
+    /** As platforms copy an image. The clones share a layer unless a guest writes in between. */
+    private void cloneThroughSnapshots(Volume volume) {
+        for (int i = 0; i < 2 && existing().size() <= MOST_VOLUMES; i++) {
+            CreateSnapshotRequest temporary = new CreateSnapshotRequest(cluster.newName("s"));
+            CloneRequest request =
+                    new CloneRequest(
+                            cluster.newName("v"), Optional.of(temporary.name()), Optional.empty());
+            String source = volume.name() + "@" + temporary.name();
+            keyed(
+                    "snapshot " + source,
+                    (api, key) -> api.snapshots().create(named(volume), temporary, key));
+            keyed(
+                    "clone " + source + " as " + request.name(),
+                    (api, key) -> api.clones().create(named(volume), request, key));
+            cluster.map()
+                    .volumes()
+                    .find(volume.id())
+                    .flatMap(now -> now.snapshotNamed(temporary.name()))
+                    .ifPresent(snapshot -> deleteSnapshot(volume, snapshot, true));
+        }
     }
 
     private void cloneBriefly(Volume volume) {

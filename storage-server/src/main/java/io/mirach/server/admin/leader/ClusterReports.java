@@ -352,7 +352,7 @@ public final class ClusterReports {
         Volume volume = requireNonNull(image.volumes().get(origin.volume()));
         return new ParentView(
                 volume.name(),
-                volume.snapshot(origin.snapshot()).filter(Snapshot::visible).map(Snapshot::name),
+                volume.snapshot(origin.source()).filter(Snapshot::visible).map(Snapshot::name),
                 origin.flattens());
     }
 

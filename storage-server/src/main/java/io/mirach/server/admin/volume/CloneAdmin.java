@@ -20,6 +20,7 @@ import io.mirach.server.admin.http.IdempotencyKey;
 import io.mirach.server.admin.http.IfMatch;
 import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.cluster.BlockQueries;
+import io.mirach.server.metadata.CloneOnTwin;
 import io.mirach.server.metadata.CloneSettings;
 import io.mirach.server.metadata.Cuts;
 import io.mirach.server.metadata.MetaCommand;
@@ -30,9 +31,14 @@ import io.mirach.server.metadata.VolumeCommand;
 import io.mirach.server.metadata.VolumeCommand.CloneHead.Recent;
 import java.time.Clock;
 import java.util.List;
+import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -106,12 +112,15 @@ public final class CloneAdmin {
                 .map(
                         snapshot ->
                                 log.apply(
-                                                cloning(
-                                                        parent,
-                                                        snapshot.id(),
-                                                        snapshot.sizeBytes(),
-                                                        false,
-                                                        request))
+                                                onTwin(
+                                                        parent.id(),
+                                                        Optional.of(snapshot),
+                                                        cloning(
+                                                                parent,
+                                                                snapshot.id(),
+                                                                snapshot.sizeBytes(),
+                                                                false,
+                                                                request)))
                                         .id())
                 .orElseGet(() -> createFromHead(parent, request, log));
     }
@@ -136,28 +145,32 @@ public final class CloneAdmin {
         return SealTurns.take(
                 leader,
                 List.of(parent.id()),
-                afterRefusal ->
-                        log.apply(
-                                        new VolumeCommand.CloneHead(
-                                                parent.id(),
-                                                recent(parent.id(), afterRefusal),
-                                                request.name(),
-                                                request.sizeBytes(),
-                                                clock.millis(),
-                                                settings(request)))
-                                .id());
+                afterRefusal -> {
+                    MetaCommand plain =
+                            new VolumeCommand.CloneHead(
+                                    parent.id(),
+                                    recent(parent.id(), afterRefusal),
+                                    request.name(),
+                                    request.sizeBytes(),
+                                    clock.millis(),
+                                    settings(request));
+                    return log.apply(onTwin(parent.id(), Optional.empty(), plain)).id();
+                });
     }
 
     /**
-     * The last hidden snapshot if nothing was written since, else those taken while this request
-     * waited. The head at its arrival would not tell which these are: a follower may have told the
-     * writer of a newer one. A refusal went through the log, so the map after it has that head.
+     * Below level 5, the last hidden snapshot if nothing was written since. Else those taken while
+     * this request waited. The head at its arrival would not tell which these are: a follower may
+     * have told the writer of a newer one. A refusal went through the log, so the map after it has
+     * that head.
      */
     private Optional<Recent> recent(VolumeId id, Optional<ClusterImage> afterRefusal) {
         ClusterImage image = leader.wholeImage();
         Optional<Volume> parent = image.volumes().find(id).filter(v -> v.sealing().isEmpty());
         Optional<Snapshot> last = parent.flatMap(v -> Cuts.sharedByClones(image, v));
-        if (last.isPresent() && isUnchanged(parent.orElseThrow(), last.get())) {
+        if (!hasTwins()
+                && last.isPresent()
+                && isUnchanged(parent.orElseThrow(), last.get(), Optional.empty())) {
             return Optional.of(new Recent(last.get().id(), parent.map(Volume::head)));
         }
         return afterRefusal
@@ -165,14 +178,64 @@ public final class CloneAdmin {
                 .map(then -> new Recent(then.head().value(), Optional.empty()));
     }
 
-    /** True only if all placement groups say so. */
-    private boolean isUnchanged(Volume parent, Snapshot since) {
-        BlockRange all = new BlockRange(0, parent.sizeBytes() / Block.BYTES);
+    private boolean hasTwins() {
+        return leader.level().inForce() >= ClusterLevel.SHARED_LAYERS;
+    }
+
+    /**
+     * Lets the clone share a layer, if the nearest cloned snapshot before or after its source has
+     * the same content.
+     *
+     * @param source empty for the head
+     */
+    private MetaCommand onTwin(VolumeId id, Optional<Snapshot> source, MetaCommand plain) {
+        ClusterImage image = leader.wholeImage();
+        Volume parent = image.volumes().get(id);
+        if (!hasTwins() || parent == null || !isSettled(parent, source)) {
+            return plain;
+        }
+        long layer = source.map(Snapshot::id).orElse(parent.head().value());
+        NavigableMap<Long, Snapshot> candidates = new TreeMap<>();
+        CloneOnTwin.candidates(
+                        image, parent, source.map(Snapshot::sizeBytes).orElse(parent.sizeBytes()))
+                .forEach(each -> candidates.put(each.id(), each));
+        if (candidates.containsKey(layer)) {
+            return plain;
+        }
+        List<UUID> raftGroups =
+                parent.slots().stream()
+                        .distinct()
+                        .map(
+                                group ->
+                                        Objects.requireNonNull(image.placementGroups().get(group))
+                                                .raftGroupId())
+                        .toList();
+        return Stream.of(candidates.lowerEntry(layer), candidates.higherEntry(layer))
+                .filter(Objects::nonNull)
+                .filter(twin -> isUnchanged(parent, twin.getValue(), source))
+                .findFirst()
+                .<MetaCommand>map(twin -> new CloneOnTwin(plain, twin.getKey(), layer, raftGroups))
+                .orElse(plain);
+    }
+
+    /**
+     * Whether the placement groups have carried out all orders that decide the source's content.
+     */
+    private static boolean isSettled(Volume parent, Optional<Snapshot> source) {
+        return parent.state() == Volume.State.AVAILABLE
+                && source.map(snapshot -> snapshot.state() == Snapshot.State.READY)
+                        .orElse(
+                                parent.sealing().isEmpty()
+                                        && parent.lifecycle().size().pendingBytes().isEmpty());
+    }
+
+    /** True only if all placement groups say so. Both versions have the same size. */
+    private boolean isUnchanged(Volume parent, Snapshot since, Optional<Snapshot> until) {
+        BlockRange all = new BlockRange(0, since.sizeBytes() / Block.BYTES);
         try {
             BlockStatusReply found =
                     MetaLeader.join(
-                            blockQueries.changes(parent, since, Optional.empty(), all, 1),
-                            CHANGES_TIMEOUT_MS);
+                            blockQueries.changes(parent, since, until, all, 1), CHANGES_TIMEOUT_MS);
             return found.allocated().isEmpty() && found.coveredEndBlock() >= all.endBlock();
         } catch (MirachException e) {
             LOG.debug("{} may have changed since its last clone", parent.id(), e);

@@ -186,7 +186,7 @@ public final class SnapshotAdmin {
                 snapshot.createdAtMs(),
                 snapshot.protection(),
                 image.clonesOf(volume.id())
-                        .filter(clone -> clone.origin().orElseThrow().snapshot() == snapshot.id())
+                        .filter(clone -> clone.origin().orElseThrow().source() == snapshot.id())
                         .filter(clone -> clone.state() != Volume.State.DELETING)
                         .map(Volume::name)
                         .sorted()

@@ -2,7 +2,6 @@ package io.mirach.server.admin.watch;
 
 import io.mirach.admin.watch.TreeView;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.Origin;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Protection;
 import io.mirach.model.Snapshot;
@@ -84,7 +83,12 @@ final class VolumeTree {
                     entry(
                             TreeView.Kind.CLONE,
                             clone,
-                            clone.origin().map(Origin::snapshot).map(keys::get),
+                            clone.origin()
+                                    .map(
+                                            origin ->
+                                                    keys.getOrDefault(
+                                                            origin.source(),
+                                                            keys.get(origin.snapshot()))),
                             sharesOf.apply(clone).map(StoredShares::totalBytes)));
         }
         StoredShares sums = own.orElse(StoredShares.NONE);
