@@ -125,7 +125,12 @@ class Api:
         headers = {**headers, **self._credentials()}
         connection = self._connection(*endpoint)
         try:
-            connection.connect()
+            if len(self._endpoints) > 1:
+                # A proxy or a kernel accepts connections for a node that hangs. This answer never waits for work.
+                connection.request("GET", "/healthz")
+                connection.getresponse().read()
+            if connection.sock is None:
+                connection.connect()
             connection.sock.settimeout(_ANSWER_S)
             connection.request(method, path, payload, headers)
             response = connection.getresponse()

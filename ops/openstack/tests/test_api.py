@@ -57,6 +57,18 @@ def test_a_dead_endpoint_is_passed_over(cluster, closed_port):
     assert api.call("GET", "/v1/capacity")["totalBytes"]
 
 
+def test_a_silent_endpoint_gets_one_probe_and_no_request():
+    with socket.create_server(("127.0.0.1", 0)) as silent, proxy((204, b""), (204, b"")) as (endpoint, _):
+        api = Api([f"127.0.0.1:{silent.getsockname()[1]}", endpoint], None, None, 60)
+        for _ in range(2):
+            api.call("DELETE", "/v1/volumes/a")
+        with silent.accept()[0] as first:
+            assert first.recv(4096).startswith(b"GET /healthz")
+        silent.settimeout(0)
+        with pytest.raises(BlockingIOError):
+            silent.accept()
+
+
 def test_without_a_node_the_outcome_is_unknown_and_the_back_end_is_down(driver, closed_port, monkeypatch):
     monkeypatch.setattr(driver, "_api", Api([closed_port], None, None, 0.2))
     monkeypatch.setattr("mirach_cinder.driver._STATS_PATIENCE_S", 0.2)

@@ -33,6 +33,8 @@ public final class ApiOptions {
             description = "Print the API request as a curl command instead of sending it.")
     public boolean curl;
 
+    private Optional<AdminClient> client = Optional.empty();
+
     public ClusterChoice choice() {
         return new ClusterChoice(MirachCommand.contextOf(mixee), endpoint);
     }
@@ -44,7 +46,9 @@ public final class ApiOptions {
 
     /** A client of those nodes. */
     public AdminClient client() {
-        return choice().client();
+        // One for the whole command, since it remembers which endpoints are silent.
+        client = client.or(() -> Optional.of(choice().client()));
+        return client.orElseThrow();
     }
 
     /** For a command that needs the nodes' ports, which an admin socket alone does not open. */

@@ -104,7 +104,7 @@ public abstract class ChangeCommand implements Callable<Integer> {
         if (api.curl) {
             calls.forEach(call -> out.println(ApiOptions.asCurl(choice, call)));
         } else if (dryRun) {
-            AdminClient client = choice.client().forOneTask();
+            AdminClient client = taskClient(choice);
             checkDryRun(client);
             String plan = "would " + check(client) + "; nothing is changed (--dry-run)";
             printable(plan).lines().forEach(out::println);
@@ -114,7 +114,7 @@ public abstract class ChangeCommand implements Callable<Integer> {
             end = Optional.of(orderly);
             orderly.during(
                     () -> {
-                        change(choice.client().forOneTask(), out);
+                        change(taskClient(choice), out);
                         return ExitCode.OK;
                     });
         }
@@ -146,5 +146,9 @@ public abstract class ChangeCommand implements Callable<Integer> {
     protected static MirachException timedOut(String what, Duration limit) {
         return new MirachException(ErrorCode.TIMEOUT, what + " within " + limit.toSeconds() + " s")
                 .withRemedy("see 'mirach status'; the order stands, so it may yet happen");
+    }
+
+    private AdminClient taskClient(ClusterChoice choice) {
+        return (isForThisNode() ? choice.client() : api.client()).forOneTask();
     }
 }

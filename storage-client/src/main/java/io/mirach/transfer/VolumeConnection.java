@@ -130,7 +130,9 @@ public final class VolumeConnection implements AutoCloseable {
 
     private static MirachClientConfig config(AdminClient cluster) {
         return MirachClientConfig.of(
-                        cluster.endpoints().stream().map(HttpEndpoint::toString).toList(),
+                        cluster.endpointsByPreference().stream()
+                                .map(HttpEndpoint::toString)
+                                .toList(),
                         // Its own name: another one beside it must not take the attachment over.
                         "transfer-" + UUID.randomUUID().toString().substring(0, 8),
                         "mirach-transfer",

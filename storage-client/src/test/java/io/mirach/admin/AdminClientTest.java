@@ -246,4 +246,21 @@ class AdminClientTest {
                     .doesNotContain("--endpoint");
         }
     }
+
+    @Test
+    void anEndpointThatFailedIsTriedLastByLaterTasks() {
+        first.raw("GET /healthz", 504, "<html>").on("GET /v1/cluster", UNINITIALISED);
+        second.on("GET /v1/cluster", UNINITIALISED).on("DELETE /v1/trash", "");
+        AdminClient client = client();
+
+        client.forOneTask().cluster();
+        client.forOneTask().emptyTrash();
+        client.cluster();
+
+        assertThat(first.calls()).containsExactly("GET /healthz");
+        assertThat(client.endpointsByPreference())
+                .containsExactly(second.endpoint(), first.endpoint());
+        second.close();
+        assertThat(client.cluster()).isEqualTo(UNINITIALISED);
+    }
 }

@@ -29,7 +29,8 @@ final class NativeTarget implements LoadTarget {
 
     /** Connects and attaches. */
     NativeTarget(AdminClient cluster, String volumeName, boolean readOnly, EventLoops loops) {
-        List<String> endpoints = cluster.endpoints().stream().map(HttpEndpoint::toString).toList();
+        List<String> endpoints =
+                cluster.endpointsByPreference().stream().map(HttpEndpoint::toString).toList();
         // A name of its own: a second bench beside it must not take this one's attachment over.
         String gateway = "bench-" + UUID.randomUUID().toString().substring(0, 8);
         loop = loops.next();

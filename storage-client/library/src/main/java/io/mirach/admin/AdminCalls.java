@@ -12,6 +12,7 @@ import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpTimeoutException;
 import java.nio.channels.UnresolvedAddressException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
@@ -26,6 +27,7 @@ import javax.net.ssl.SSLHandshakeException;
 /** Makes {@link AdminCall}s, and fails as {@link AdminClient} says. Blocks; thread-safe. */
 public final class AdminCalls {
     private static final AdminCall PROBE = AdminCall.get("/healthz");
+    private static final Duration PROBE_TIMEOUT = AdminClient.CONNECT_TIMEOUT.plusSeconds(1);
     private static final int PAGE_LIMIT = 1000;
     private static final Pattern NEXT = Pattern.compile("<(/v1/[^>]*)>; rel=\"next\"");
 
@@ -208,9 +210,15 @@ public final class AdminCalls {
             Doors.Door endpoint = left.next();
             boolean sent = false;
             try {
-                if (task.isPresent() && !call.isRepeatable() && left.hasNext()) {
-                    // A proxy accepts connections for a node that is away.
-                    send(endpoint, PROBE, Optional.empty());
+                if (task.isPresent()
+                        && left.hasNext()
+                        && !(call.isRead() && endpoint.hasAnswered())) {
+                    // A proxy or a kernel accepts connections for a node that is away or hangs.
+                    endpoint.send(
+                            PROBE,
+                            Optional.empty(),
+                            new byte[0],
+                            Collections.min(List.of(PROBE_TIMEOUT, readTimeout)));
                 }
                 sent = true;
                 Answer response = send(endpoint, call, ifMatch);
@@ -242,9 +250,7 @@ public final class AdminCalls {
                 call.body().isPresent()
                         ? Json.mapper().writeValueAsBytes(call.body().get())
                         : new byte[0];
-        Answer answer = door.send(call, ifMatch, body, call.isRead() ? readTimeout : changeTimeout);
-        ProxyFailure.check(answer);
-        return answer;
+        return door.send(call, ifMatch, body, call.isRead() ? readTimeout : changeTimeout);
     }
 
     private static MirachException failure(Doors.Door endpoint, Answer response) {

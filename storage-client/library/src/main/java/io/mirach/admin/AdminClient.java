@@ -16,9 +16,9 @@ import java.util.stream.Stream;
 /**
  * Speaks the admin API. Blocks the caller; thread-safe. Any node answers, so the endpoints are
  * tried in turn: a read goes on to the next after any failure to answer, a change only when it is
- * certain that it was not received. Every failure is a {@link MirachException}: the node's own
- * code, detail and remedy; UNREACHABLE when no endpoint could be asked; UNKNOWN_OUTCOME when a
- * change was sent and no answer came.
+ * certain that it was not received. An endpoint that failed to answer is tried last from then on.
+ * Every failure is a {@link MirachException}: the node's own code, detail and remedy; UNREACHABLE
+ * when no endpoint could be asked; UNKNOWN_OUTCOME when a change was sent and no answer came.
  */
 public final class AdminClient {
     /** How long a node may take to accept a connection. */
@@ -89,6 +89,11 @@ public final class AdminClient {
     /** Fails as {@link #credentials} does. */
     public List<HttpEndpoint> endpoints() {
         return calls.doors().ports().endpoints();
+    }
+
+    /** The {@link #endpoints}, with those that failed to answer at the end. */
+    public List<HttpEndpoint> endpointsByPreference() {
+        return calls.doors().ports().endpointsByPreference();
     }
 
     public NodeView node() {

@@ -14,6 +14,11 @@ sealed interface Doors permits NodePorts, AdminSocket {
         /** Blocks. Fails with ConnectException if it could not connect. */
         Answer send(AdminCall call, Optional<Long> ifMatch, byte[] body, Duration timeout)
                 throws IOException;
+
+        /** Whether its last request got an answer. */
+        default boolean hasAnswered() {
+            return false;
+        }
     }
 
     /** In the order in which they are tried. */

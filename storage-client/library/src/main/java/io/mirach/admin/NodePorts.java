@@ -11,6 +11,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -19,6 +20,8 @@ final class NodePorts implements Doors {
     private final List<HttpEndpoint> endpoints;
     private final Credentials credentials;
     private final HttpClient http;
+    // Guarded by this. A port that fails moves to the end.
+    private final List<Port> order = new ArrayList<>();
     private final Handshakes handshakes = new Handshakes(AdminClient.CONNECT_TIMEOUT);
 
     NodePorts(List<HttpEndpoint> endpoints, Credentials credentials) {
@@ -26,6 +29,7 @@ final class NodePorts implements Doors {
             throw new IllegalArgumentException("no endpoint");
         }
         this.endpoints = List.copyOf(endpoints);
+        endpoints.forEach(endpoint -> order.add(new Port(endpoint)));
         this.credentials = credentials;
         this.http = credentials.newHttpClient().connectTimeout(AdminClient.CONNECT_TIMEOUT).build();
     }
@@ -39,8 +43,17 @@ final class NodePorts implements Doors {
     }
 
     @Override
-    public List<Door> all() {
-        return endpoints.stream().<Door>map(Port::new).toList();
+    public synchronized List<Door> all() {
+        return List.copyOf(order);
+    }
+
+    synchronized List<HttpEndpoint> endpointsByPreference() {
+        return order.stream().map(port -> port.endpoint).toList();
+    }
+
+    private synchronized void tryLast(Port port) {
+        order.remove(port);
+        order.add(port);
     }
 
     @Override
@@ -55,6 +68,7 @@ final class NodePorts implements Doors {
 
     private final class Port implements Door {
         private final HttpEndpoint endpoint;
+        private volatile boolean answered;
 
         Port(HttpEndpoint endpoint) {
             this.endpoint = endpoint;
@@ -80,15 +94,28 @@ final class NodePorts implements Doors {
                         http.send(
                                 turn.request(),
                                 HttpResponse.BodyHandlers.ofString(StandardCharsets.UTF_8));
-                return new Answer(
-                        response.statusCode(),
-                        response.headers().firstValue("Link"),
-                        response.body());
+                Answer answer =
+                        new Answer(
+                                response.statusCode(),
+                                response.headers().firstValue("Link"),
+                                response.body());
+                ProxyFailure.check(answer);
+                answered = true;
+                return answer;
+            } catch (IOException e) {
+                answered = false;
+                tryLast(this);
+                throw e;
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new MirachException(
                         ErrorCode.UNKNOWN_OUTCOME, "interrupted while waiting", e);
             }
+        }
+
+        @Override
+        public boolean hasAnswered() {
+            return answered;
         }
 
         @Override

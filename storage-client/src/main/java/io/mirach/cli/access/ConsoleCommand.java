@@ -72,7 +72,7 @@ final class ConsoleCommand extends ReadCommand<ConsoleCommand.Link> {
                 api.choice().isSocket()
                         ? TemporaryLogin.logIn(chosen, Role.ADMIN, ROOT_SESSION)
                         : chosen;
-        for (Iterator<HttpEndpoint> nodes = client.endpoints().iterator(); ; ) {
+        for (Iterator<HttpEndpoint> nodes = client.endpointsByPreference().iterator(); ; ) {
             try {
                 return linkAt(client, nodes.next());
             } catch (MirachException e) {

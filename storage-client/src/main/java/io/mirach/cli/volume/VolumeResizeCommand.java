@@ -78,7 +78,7 @@ final class VolumeResizeCommand extends ChangeCommand {
                     .withRemedy("leave out --shrink, or give the new size itself");
         }
         if (sizeBeforeBytes.isEmpty()) {
-            sizeBeforeBytes = OptionalLong.of(api.choice().client().volume(name).sizeBytes());
+            sizeBeforeBytes = OptionalLong.of(api.client().forOneTask().volume(name).sizeBytes());
         }
         if (moreBytes > Long.MAX_VALUE - sizeBeforeBytes.getAsLong()) {
             throw new IllegalArgumentException("SIZE: '" + size + "' is too large");
