@@ -28,6 +28,12 @@ record Disk(String name) {
     private static final int SIGNATURE_BYTES = 5 << 20;
     private static final int SUPERBLOCKS_BYTES = 4096;
     private static final int BLKID_FOUND_NOTHING = 2;
+    private static final int E2FSCK_LEFT_ERRORS = 4;
+    // The defaults of mkfs follow the image's release, but the node's kernel must mount the result.
+    private static final String XFS_FEATURES = "-m bigtime=1,inobtcount=1,rmapbt=0 -i nrext64=0";
+    private static final String EXT4_FEATURES =
+            "none,has_journal,ext_attr,resize_inode,dir_index,filetype,extent,64bit,flex_bg,"
+                    + "sparse_super,large_file,huge_file,dir_nlink,extra_isize,metadata_csum";
 
     Path file() {
         return Path.of("/dev", name);
@@ -104,6 +110,9 @@ record Disk(String name) {
     /** Mounts its file system, and first makes one if the disk is blank. */
     void mount(Path point, Access access) throws IOException, InterruptedException {
         String type = fileSystem(access);
+        if (type.equals(Access.EXT4) && !access.readsOnly() && !isReadOnly()) {
+            checkExt4();
+        }
         List<String> options = new ArrayList<>(access.mountFlags());
         options.add(access.readsOnly() ? "ro" : "rw");
         if (type.equals(Access.XFS)) {
@@ -126,6 +135,26 @@ record Disk(String name) {
                             + " A snapshot of a mounted volume has a journal to replay: mount it for writing once, or use the mount option norecovery");
         }
         mount.succeeded();
+    }
+
+    /**
+     * Replays the journal, and checks everything only if the file system has recorded an error.
+     * Linux refuses to grow such a file system. Repairs that may lose files are left to a person.
+     */
+    private void checkExt4() throws IOException, InterruptedException {
+        Program check = Program.attempt("e2fsck", "-p", file().toString());
+        if ((check.exitCode() & E2FSCK_LEFT_ERRORS) != 0) {
+            throw Rpc.failure(
+                    Status.FAILED_PRECONDITION,
+                    "the file system needs a manual repair: take a snapshot, then use 'mirach map' and e2fsck. "
+                            + check.output());
+        }
+        if (check.exitCode() > E2FSCK_LEFT_ERRORS) {
+            check.succeeded();
+        }
+        if (check.exitCode() != 0) {
+            LOG.warn("Repaired {}: {}", file(), check.output());
+        }
     }
 
     private String fileSystem(Access access) throws IOException, InterruptedException {
@@ -182,7 +211,12 @@ record Disk(String name) {
         LOG.info("Making {} on {}", type, file());
         // There is nothing to discard, and no root who needs blocks of his own.
         if (type.equals(Access.XFS)) {
-            Program.run("mkfs.xfs", "-q", "-K", file().toString());
+            // Releases before 6.10 refuse these two options.
+            String newer =
+                    Program.attempt("mkfs.xfs").output().contains("parent=")
+                            ? " -i exchange=0 -n parent=0"
+                            : "";
+            Program.run(("mkfs.xfs -q -K " + XFS_FEATURES + newer + " " + file()).split(" ", -1));
         } else {
             Program.run(
                     "mkfs.ext4",
@@ -193,6 +227,8 @@ record Disk(String name) {
                     "0",
                     "-E",
                     "nodiscard",
+                    "-O",
+                    EXT4_FEATURES,
                     file().toString());
         }
         return type;

@@ -3,6 +3,8 @@ package io.mirach.ops.csi.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.ops.clients.RealClient;
+import io.mirach.ops.csi.rpc.Access;
+import io.mirach.ops.csi.wire.VolumeCapability;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -45,6 +47,32 @@ class LoopDevicesTest {
             for (InputStream reader : readers) {
                 reader.close();
             }
+            disk.detachLoop();
+        }
+    }
+
+    @Test
+    void ext4WithItsErrorFlagIsCheckedAndMounted() throws IOException, InterruptedException {
+        RealClient.require("losetup");
+        RealClient.requireRoot();
+        Path file = Files.write(folder.resolve("volume"), new byte[16 << 20]);
+        Path point = Files.createDirectory(folder.resolve("point"));
+        String device = Program.run("losetup", "--find", "--show", file.toString());
+        Disk disk = new Disk(Path.of(device).getFileName().toString());
+        Access access = new Access(false, VolumeCapability.Mode.SINGLE_NODE_WRITER, "", List.of());
+        try {
+            disk.mount(point, access);
+            Files.writeString(point.resolve("file"), "kept");
+            Program.run("umount", point.toString());
+            Program.run("debugfs", "-w", "-R", "ssv state 3", device);
+            assertThat(Program.run("dumpe2fs", "-h", device)).contains("with errors");
+
+            disk.mount(point, access);
+
+            assertThat(Program.run("dumpe2fs", "-h", device)).doesNotContain("with errors");
+            assertThat(point.resolve("file")).hasContent("kept");
+        } finally {
+            Program.attempt("umount", point.toString());
             disk.detachLoop();
         }
     }
