@@ -233,7 +233,8 @@ class MirachDriver(driver.VolumeDriver):  # type: ignore[misc]
             "vendor_name": "Mirach",
             "driver_version": self.VERSION,
             "storage_protocol": "NVMe-TCP",
-            "sparse_copy_volume": True,
+            # A retype may copy through dm-crypt, where skipped zeroes would read back as noise.
+            "sparse_copy_volume": False,
             "shared_targets": False,
             # Cinder reads the back end's state from its pools, so there is always one.
             "pools": [self._pool_stats(pool) for pool in pools if pool["ready"]] or [self._pool_stats({})],

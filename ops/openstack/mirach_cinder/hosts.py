@@ -8,8 +8,11 @@ from collections.abc import Sequence
 from typing import Optional, TypeVar, cast
 
 from cinder import context, coordination, exception, objects
+from oslo_log import log
 
 from mirach_cinder.api import Api, Json, MirachError, route, tolerating
+
+LOG = log.getLogger(__name__)
 
 _NQN = re.compile(r"nqn\.[A-Za-z0-9._:@~-]{1,219}")
 # For how long Cinder may be recording a connector after the driver has answered.
@@ -88,6 +91,7 @@ class HostOrders:
                 return at([path["gateway"] for path in standing["paths"]])
         with tolerating(*(["NO_SUCH_GATEWAY"] if self._shared_gateways else [])):
             return at([_own_gateway(connector)])
+        LOG.warning("There is no gateway %r, so that host gets the unencrypted ones", _own_gateway(connector))
         # The first serves, so each is first for half of the volumes.
         return at(self._shared_gateways[:: 1 if uuid.UUID(volume.id).int % 2 else -1])
 
