@@ -21,6 +21,9 @@ apiVersion: storage.k8s.io/v1
 kind: StorageClass
 metadata:
   name: mirach
+  annotations:
+    # KubeVirt's importer then clones a claim without a temporary snapshot.
+    cdi.kubevirt.io/clone-strategy: csi-clone
 provisioner: csi.mirach.io
 allowVolumeExpansion: true
 reclaimPolicy: Delete

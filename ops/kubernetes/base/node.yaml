@@ -42,9 +42,12 @@ spec:
             - {name: kubelet, mountPath: /var/lib/kubelet, mountPropagation: Bidirectional}
             - {name: state, mountPath: /var/lib/mirach-csi}
             - {name: dev, mountPath: /dev}
+            - {name: udev, mountPath: /run/udev}
             - {name: modules, mountPath: /usr/lib/modules, readOnly: true}
       volumes:
         - {name: kubelet, hostPath: {path: /var/lib/kubelet, type: Directory}}
         - {name: state, hostPath: {path: /var/lib/mirach-csi, type: DirectoryOrCreate}}
         - {name: dev, hostPath: {path: /dev, type: Directory}}
+        # For the rule that keeps the node from activating LVM on raw volumes.
+        - {name: udev, hostPath: {path: /run/udev, type: DirectoryOrCreate}}
         - {name: modules, hostPath: {path: /lib/modules}}

@@ -23,6 +23,13 @@ def _kernel():
     return os.environ.get("KERNEL") or max(versions, key=lambda name: [int(n) for n in re.findall(r"\d+", name)])
 
 
+def module(name, folder):
+    """Unpack a module of the guests' kernel, and return its file."""
+    packed = next(Path("/lib/modules", _kernel()).rglob(f"{name}.ko*"))
+    (folder / name).write_bytes(subprocess.check_output(["xz", "-dcf", packed]))
+    return folder / name
+
+
 @contextlib.contextmanager
 def image(files):
     """Yield a folder that guests boot from. `files` maps their paths to files and folders of this machine."""

@@ -46,6 +46,7 @@ public final class NodeService {
     }
 
     public static ServerServiceDefinition of(NodeId id, NvmeHost nvme, CliClock clock) {
+        GuestDisks.installRule();
         NodeService node = new NodeService(new Staging(nvme, id.host(), new Patience(clock)));
         return new Rpc("csi.v1.Node")
                 .constant(

@@ -53,6 +53,7 @@ record Staging(NvmeHost nvme, HostIdentity host, Patience patience) {
             // It may be left from a call for the other access type.
             Files.deleteIfExists(staged.point());
             Mount.makePoint(staged.point(), access.block());
+            GuestDisks.mark(staged.subsystem());
             Disk disk = connect(staged, order);
             // While it is open, Linux gives its name to no other disk, even if this one is fenced.
             try (FileChannel held = FileChannel.open(disk.file())) {
@@ -141,6 +142,7 @@ record Staging(NvmeHost nvme, HostIdentity host, Patience patience) {
         for (String subsystem : subsystems) {
             LOG.warn("Dropping {}, an older disk of volume {}", subsystem, staged.volume());
             nvme.disconnect(subsystem);
+            GuestDisks.unmark(subsystem);
         }
         for (Staged each : older) {
             for (Mount user : each.users()) {
@@ -213,6 +215,7 @@ record Staging(NvmeHost nvme, HostIdentity host, Patience patience) {
             }
         }
         nvme.disconnect(staged.subsystem());
+        GuestDisks.unmark(staged.subsystem());
         Files.deleteIfExists(staged.point());
         LOG.info("Unstaged volume {}", staged.volume());
     }
