@@ -66,12 +66,45 @@ class DisksScriptTest {
         put("sys/class/nvme/nvme0/address", "traddr=127.0.0.1,trsvcid=4420,src_addr=127.0.0.1\n");
         program("sleep", "echo pause $1; exit 1");
         program("modprobe", "exit 1");
+        program("date", "echo 0");
         assertThat(run("keep")).contains("cannot connect nqn=nqn.b", "pause 2");
 
         Path fabrics = put("dev/nvme-fabrics", "");
         assertThat(run("keep")).contains("pause 10");
         assertThat(Files.readAllLines(fabrics))
                 .containsExactly(path("nqn.a", 442), path("nqn.b", 4420));
+    }
+
+    @Test
+    void aSilentGatewayGetsOneAttemptARoundAndItsDisksTakeTurns() throws Exception {
+        KeptDisks kept = new KeptDisks(new Machine(root));
+        for (int i = 0; i < 2; i++) {
+            List<String> paths = List.of(path("nqn." + i, 4420), path("nqn." + i, 442));
+            kept.keep(new UUID(0, 2), "v" + i, new UUID(0, i), paths, true);
+        }
+        put("etc/nvme/hostnqn", "nqn.host\n");
+        program("modprobe", "echo attempt");
+        program("date", "cd $MIRACH_ROOT; echo 123456789 >>clock; wc -c <clock");
+        program("sleep", "cd $MIRACH_ROOT; echo pause; echo >>rounds; [ $(wc -l <rounds) -lt 4 ]");
+
+        assertThat(run("keep").replaceAll("cannot connect nqn=([^,]+).*", "$1"))
+                .isEqualToNormalizingWhitespace(
+                        """
+                        attempt nqn.0 attempt nqn.0 pause
+                        attempt nqn.1 attempt nqn.1 pause
+                        pause
+                        attempt attempt pause
+                        """);
+    }
+
+    @Test
+    void guestsStopBeforeTheirDisksAndWhatServesThem() throws IOException {
+        for (String unit : List.of("disks", "gateway", "node")) {
+            assertThat(Files.readAllLines(Path.of("systemd/mirach-" + unit + ".service")))
+                    .filteredOn(line -> line.startsWith("Before="))
+                    .flatMap(line -> List.of(line.split("[= ]")))
+                    .contains("libvirt-guests.service", "pve-guests.service", "pve-ha-lrm.service");
+        }
     }
 
     @Test
