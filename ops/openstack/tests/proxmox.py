@@ -2,10 +2,20 @@
 
 import os
 import shutil
+import subprocess
 from pathlib import Path
 
 from cluster import await_true
 from guest import OPS, Guest, image
+
+
+def test_the_sequences_of_proxmox(cluster):
+    where = {
+        "MIRACH_ENDPOINT": ",".join(cluster.endpoints),
+        "MIRACH_TOKEN_FILE": cluster.token_file,
+        "MIRACH_CA": cluster.ca_file,
+    }
+    subprocess.check_call([OPS / "proxmox/t/sequences.t"], env={**os.environ, **where})
 
 
 def test_the_plug_in_maps_disks(cluster, tmp_path):
@@ -27,6 +37,7 @@ def test_the_plug_in_maps_disks(cluster, tmp_path):
         guest.forward(*(address.rpartition(":")[2] for address in addresses))
         await_true(lambda: [each["state"] for each in cluster.admin("GET", "/v1/gateways")] == ["UP", "DOWN"])
         where = f"MIRACH_ENDPOINT={','.join(cluster.endpoints)} MIRACH_TOKEN_FILE=/token MIRACH_CA=/ca.pem"
-        print(guest.run(f"uname -r; {where} MIRACH_MAP=1 /proxmox/t/plugin.t 'a disk in use'"))
+        for test in ("sequences.t vzdump", "sequences.t 'pvesm export and import'", "plugin.t 'a disk in use'"):
+            print(guest.run(f"uname -r; {where} MIRACH_MAP=1 /proxmox/t/{test}"), flush=True)
         assert not guest.run("ls /sys/class/nvme")
     assert not cluster.admin("GET", "/v1/hosts")

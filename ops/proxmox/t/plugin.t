@@ -1,6 +1,6 @@
 #!/usr/bin/perl -T
 
-# Calls the plug-in as Proxmox VE does, against a real cluster: MIRACH_ENDPOINT, and for a closed one
+# Calls the plug-in's methods against a real cluster: MIRACH_ENDPOINT, and for a closed one
 # MIRACH_TOKEN_FILE and MIRACH_CA. With MIRACH_MAP=1 it also maps disks, which takes root, udev, the kernel's nvme-tcp,
 # `mirach` in /usr/bin, a gateway that serves this host, and one that is down. MIRACH_POOL names a second pool of a
 # closed cluster, with a quota of 64 MiB.
@@ -75,7 +75,7 @@ subtest 'the storage' => sub {
 
 subtest 'disks' => sub {
     is $plugin->alloc_image($store, $scfg, 100, 'raw', undef, 4097), 'vm-100-disk-0', 'get a free name';
-    is $plugin->volume_size_info($scfg, $store, 'vm-100-disk-0'), 5 << 20, 'have whole MiB';
+    is $plugin->volume_size_info($scfg, $store, 'vm-100-disk-0'), 4100 << 10, 'have whole blocks';
     $plugin->alloc_image($store, $scfg, 100, 'raw', "vm-100-state-$_", 528) for qw(Old old);
     $plugin->alloc_image("$store-b", $scfg, 100, 'raw', undef, 1024);
     is_deeply disks(100), [map {"$store:vm-100-$_"} qw(disk-0 state-Old state-old)], 'keep capitals and storages apart';
@@ -98,7 +98,7 @@ subtest 'snapshots and templates' => sub {
     like refusal(sub { $plugin->volume_snapshot_rollback($scfg, $store, 'vm-100-disk-0', 'Before') }), qr/NO_SUCH_SNAPSHOT/;
     is $plugin->create_base($store, $scfg, 'vm-100-disk-0'), 'base-100-disk-0';
     ok $plugin->volume_has_feature($scfg, 'clone', $store, 'base-100-disk-0', undef, 0);
-    ok !$plugin->volume_has_feature($scfg, 'copy', $store, 'vm-102-disk-0', 'Before', 0);
+    ok $plugin->volume_has_feature($scfg, 'copy', $store, 'vm-102-disk-0', 'Before', 0);
     is $plugin->clone_image($scfg, $store, 'base-100-disk-0', 102), 'vm-102-disk-1';
     $plugin->free_image($store, $scfg, $_) for qw(base-100-disk-0 vm-102-disk-0 vm-102-disk-1);
     is_deeply disks(), [], 'a template goes before its clones';

@@ -9,18 +9,22 @@ use Digest::SHA qw(sha256_hex);
 use File::Path qw(make_path);
 use HTTP::Tiny;
 use JSON::PP qw(decode_json encode_json);
-use List::Util qw(all first min);
+use List::Util qw(all any first max min);
 use Time::HiRes qw(sleep time);
 
 use parent qw(PVE::Storage::Plugin);
 
-my $LINKS = '/dev/mirach';
+# The folder with /dev, /etc and /run, for tests.
+our $ROOT = '';
+
 my $MIB = 1 << 20;
 my $PATIENCE_SECONDS = 90;
+my $READ_SECONDS = 3;
+my $CHANGE_SECONDS = 20;
 my $RENEWAL_SECONDS = 3600;
 
-# When this process last renewed the token of each storage.
-my %renewed;
+# When this process last renewed the token of each storage, and the hints that it could not write.
+my (%renewed, %answering);
 
 sub api (@) { return min(PVE::Storage::APIVER(), 15) }
 
@@ -54,19 +58,19 @@ sub options (@) {
 }
 
 sub check_config ($class, $storeid, $config, $create, @more) {
-    die "the name of a Mirach storage has no capitals\n" if $storeid =~ /[A-Z]/;
     $config->{shared} = 1 if $create;
     return $class->SUPER::check_config($storeid, $config, $create, @more);
 }
 
 # ---- names ----
 
-# Mirach's names have no capitals, and those that are taken here no dots. Matching also untaints.
+# Mirach's names have up to 63 characters and no capitals, so `A` becomes `.a`. A name that cannot be spelt that way is
+# shortened, and ends in a hash after `.0`, as no other does. Matching also untaints.
 my sub spelt ($prefix, $name) {
-    my ($plain) = $name =~ /\A([A-Za-z0-9_-]+)\z/ or die "Mirach takes no name '$name'\n";
-    my ($valid) = ($prefix . $plain =~ s/([A-Z])/.\l$1/gr) =~ /\A([a-z0-9][a-z0-9._-]{0,62})\z/
-        or die "Mirach takes no name '$prefix$name'\n";
-    return $valid;
+    my $valid = qr/\A([a-z0-9][a-z0-9._-]{0,62})\z/;
+    return "$1" if $name !~ /\./ && ($prefix . $name =~ s/([A-Z])/.\l$1/gr) =~ $valid;
+    my $short = substr(lc("$prefix$name") =~ tr/a-z0-9._-/_/cr, 0, 37) . '.0' . substr(sha256_hex("$prefix/$name"), 0, 24);
+    return $short =~ $valid ? "$1" : die "Mirach takes no name '$prefix$name'\n";
 }
 
 my sub volume_name ($storeid, $volname) { return spelt("$storeid.", $volname) }
@@ -75,6 +79,25 @@ my sub volume_path ($storeid, $volname) { return 'volumes/' . volume_name($store
 
 my sub snapshot_name ($snap) { return spelt('pve-', $snap) }
 
+# The tag that tells what a shortened name stands for. It holds both names across a rename.
+my sub name_tag ($storeid, @volnames) {
+    my @shortened = grep { volume_name($storeid, $_) =~ /\.0\w+\z/ } @volnames;
+    return @shortened ? ('pve-name' => "@shortened") : ();
+}
+
+# What `mirach map` takes.
+my sub disk_name ($storeid, $volname, $snap) {
+    return join '@', volume_name($storeid, $volname), $snap ? snapshot_name($snap) : ();
+}
+
+# While this file exists, udev hides the guest's LVM and RAID from the host. Its name is the disk's NVMe model.
+my sub mark_of ($volume) { return "$ROOT/run/udev/mirach/" . substr("Mirach $volume", 0, 40) }
+
+# A name that was cut may be another disk's too.
+my sub unmark ($volume) { return length("Mirach $volume") < 40 && unlink mark_of($volume) }
+
+my sub link_of ($disk) { return "$ROOT/dev/mirach/$disk" }
+
 my sub pool ($scfg) {
     my $name = $scfg->{'mirach-pool'} // 'default';
     my ($valid) = $name =~ /\A([a-z0-9][a-z0-9._-]{0,62})\z/ or die "not the name of a Mirach pool: '$name'\n";
@@ -82,22 +105,46 @@ my sub pool ($scfg) {
 }
 
 sub parse_volname ($class, $volname) {
-    my ($name, $kind, $vmid) = $volname =~ /\A((vm|base)-(\d+)-[A-Za-z0-9_-]+)\z/
+    my ($name, $kind, $vmid) = $volname =~ m{\A((vm|base)-(\d+)-[^\s/]+)\z}
         or die "not the name of a Mirach disk: '$volname'\n";
     return ('images', $name, $vmid, undef, undef, $kind eq 'base', 'raw');
 }
 
 sub path ($class, $scfg, $volname, $storeid, $snapname = undef) {
-    die "a snapshot cannot be opened; clone it\n" if $snapname;
     my ($type, undef, $vmid) = $class->parse_volname($volname);
-    my $path = "$LINKS/" . volume_name($storeid, $volname);
+    my $path = link_of(disk_name($storeid, $volname, $snapname));
     return wantarray ? ($path, $vmid, $type) : $path;
 }
 
 # ---- the API and the program ----
 
+my sub set_link ($link, $target) {
+    make_path($link =~ s{/[^/]+\z}{}r, { error => \my $ignored });
+    return symlink($target, "$link~$$") && rename("$link~$$", $link);
+}
+
+# Proxmox starts a process for each task, so a link tells the others which endpoint answers.
+my sub hint ($scfg) { return "$ROOT/run/mirach-pve/" . (sha256_hex($scfg->{'mirach-endpoints'}) =~ /(\w{32})/)[0] }
+
+# Begins with the one that answered last, and ends with those that had failed before it.
 my sub endpoints ($scfg) {
-    return map { /\A([\w.:\[\]-]+)\z/ ? "$1" : die "not an endpoint: '$_'\n" } split /\s*,\s*/, $scfg->{'mirach-endpoints'};
+    my @all = map { /\A([\w.:\[\]-]+)\z/ ? "$1" : die "not an endpoint: '$_'\n" } split /\s*,\s*/, $scfg->{'mirach-endpoints'};
+    my $last = $answering{ hint($scfg) } // readlink(hint($scfg)) // '';
+    my $at = (first { $all[$_] eq $last } keys @all) // 0;
+    return @all[$at .. $#all, 0 .. $at - 1];
+}
+
+# Proxmox aborts a task, or work whose lock expires, by a signal handler that dies. HTTP::Tiny would catch that, and
+# report a failed request, which is retried.
+my sub abortable ($work) {
+    my @signals = grep { ref $SIG{$_} } qw(ALRM HUP INT QUIT TERM);
+    my $abort;
+    local @SIG{@signals} = map {
+        my $handler = $_;
+        sub (@signal) { local $@; eval { $handler->(@signal); 1 } or die($abort = $@) }
+    } @SIG{@signals};
+    my $result = $work->();
+    return defined $abort ? die $abort : $result;
 }
 
 my sub first_line ($file) {
@@ -106,47 +153,54 @@ my sub first_line ($file) {
     return $word;
 }
 
-my sub own_host () { return -e '/etc/nvme/hostnqn' ? first_line('/etc/nvme/hostnqn') : '' }
+my sub own_host () { return -e "$ROOT/etc/nvme/hostnqn" ? first_line("$ROOT/etc/nvme/hostnqn") : '' }
+
+my sub is_mapped_here ($volume) { return any { $_->{host} eq own_host() } $volume->{hosts}->@* }
 
 # Returns the answer, or nothing after one of the error codes under `unless`. Repeats under one key, at one node after
-# the other, until the outcome is known.
+# the other, until the outcome is known. Timeouts grow with the time spent, so a slow cluster gets to answer.
 my sub call ($scfg, $method, $path, $body = undef, %how) {
     my ($ca, $token_file) = $scfg->@{qw(mirach-ca-file mirach-token-file)};
     die "mirach-token-file needs mirach-ca-file\n" if $token_file && !$ca;
-    my $patience = $how{patience} // $PATIENCE_SECONDS;
-    my $http = HTTP::Tiny->new(
-        timeout => $patience,
-        verify_SSL => 1,
-        SSL_options => { $ca ? (SSL_ca_file => $ca) : () },
-        map { $_ => undef } qw(proxy http_proxy https_proxy),
-    );
+    my %options = (verify_SSL => 1, SSL_options => { $ca ? (SSL_ca_file => $ca) : () });
+    $options{$_} = undef for qw(proxy http_proxy https_proxy);
     my %headers = (
         'Content-Type' => 'application/json',
         'Idempotency-Key' => sha256_hex($$, time, rand, $path),
         $how{id} ? ('If-Match' => $how{id}) : (),
         $token_file ? (Authorization => 'Bearer ' . first_line($token_file)) : (),
     );
-    my ($end, $answer) = (time + $patience);
+    my %request = (headers => \%headers, $body ? (content => encode_json($body)) : ());
+    my ($began, $answer) = (time);
     while (1) {
-        for my $endpoint (endpoints($scfg)) {
-            my $url = ($ca ? 'https' : 'http') . "://$endpoint/v1/$path";
-            $answer = $http->request($method, $url, { headers => \%headers, $body ? (content => encode_json($body)) : () });
-            return $answer->{content} ? decode_json($answer->{content}) : {} if $answer->{success};
-            next if grep { $answer->{status} == $_ } 429, 502, 503, 504, 599;
-            my $error = eval { decode_json($answer->{content}) } // { code => $answer->{status} };
+        my ($spent, @endpoints) = (int(time - $began), endpoints($scfg));
+        my sub ask ($seconds, @what) {
+            $answer = abortable(sub { HTTP::Tiny->new(%options, timeout => max($seconds, min($spent, 30)))->request(@what) });
+            return !any { $answer->{status} == $_ } 429, 502, 503, 504, 599;
+        }
+        for my $endpoint (@endpoints) {
+            my $node = ($ca ? 'https' : 'http') . "://$endpoint";
+            # A change may take long, so it goes only to a node that has just answered.
+            my $quick = $method eq 'GET' || $how{patience};
+            next if !$quick && !ask($READ_SECONDS, GET => "$node/healthz");
+            next if !ask($quick ? $READ_SECONDS : $CHANGE_SECONDS, $method, "$node/v1/$path", \%request);
+            $answering{ hint($scfg) } = set_link(hint($scfg), $endpoint) ? undef : $endpoint if $endpoint ne $endpoints[0];
+            # Untainted: Proxmox passes sizes and names to programs.
+            my ($json) = ($answer->{content} || '{}') =~ /(.*)/s;
+            return decode_json($json) if $answer->{success};
+            my $error = $json =~ /\A\{.*"code"/s ? decode_json($json) : { code => $answer->{status} };
             return if grep { $_ eq $error->{code} } ($how{unless} // [])->@*;
             die 'Mirach: ' . join('; ', grep { $_ } $error->@{qw(code detail remedy)}) . "\n";
         }
-        die "Mirach does not answer: $answer->{content}\n" if time >= $end;
+        die "Mirach does not answer: $answer->{content}\n" if time - $began >= ($how{patience} // $PATIENCE_SECONDS);
         sleep 0.5;
     }
 }
 
 # Changes the volume or snapshot that has this path now. Proxmox soon gives a name to another, which a request that was
 # given up and comes late must spare.
-my sub change ($scfg, $method, $path, $rest, $body = undef, %how) {
-    my $found = call($scfg, GET => $path, undef, %how) or return;
-    return call($scfg, $method, "$path$rest", $body, %how, id => $found->{id});
+my sub change ($scfg, $method, $path, $rest, $body) {
+    return call($scfg, $method, "$path$rest", $body, id => call($scfg, GET => $path)->{id});
 }
 
 # The query of a change that must have no effect if others have used this volume since, however late it comes.
@@ -158,21 +212,39 @@ my sub as_of ($volume) {
 my sub mirach ($scfg, @words) {
     my ($ca, $token_file) = $scfg->@{qw(mirach-ca-file mirach-token-file)};
     local @ENV{qw(MIRACH_TOKEN MIRACH_CA)} = $token_file ? (first_line($token_file), $ca) : ('', '');
-    open my $out, '-|', 'mirach', @words, '--endpoint', join(',', endpoints($scfg)) or die "cannot run mirach: $!\n";
-    my $printed = join '', <$out>;
+    my $pid = open my $out, '-|', 'mirach', @words, '--endpoint', join(',', endpoints($scfg)) or die "cannot run mirach: $!\n";
+    # An abort ends the program too.
+    my $printed = eval { join '', <$out> } // do { kill TERM => $pid; die $@ };
     close $out or die "'mirach @words' has failed\n";
     return $printed;
 }
 
+# The mappings of other hosts. One is `dead` if its gateways are down. With `idle` it also is if the host is known not
+# to be connected: a node's mappings outlive its reboot.
+my sub other_hosts ($scfg, $volume, %also) {
+    my @others = grep { $_->{host} ne own_host() } $volume->{hosts}->@* or return;
+    my %down = map { $_->{name} => $_->{state} eq 'DOWN' } call($scfg, GET => 'gateways')->@*;
+    for my $other (@others) {
+        $other->{dead} = all { $down{ $_->{gateway} } || $also{idle} && $_->{state} && !$_->{connected} } $other->{paths}->@*;
+    }
+    return @others;
+}
+
+my sub still_mapped ($disk, $order) {
+    return "$disk is still mapped on $order->{paths}[0]{gatewayHost} ($order->{host}); run 'mirach unmap $disk' there\n";
+}
+
+# Proxmox leaves disks active on a node that their stopped guest has left. It is not fenced: another guest may use them.
+my sub require_no_other_host ($scfg, $volume) {
+    $_->{dead} or die still_mapped($volume->{name}, $_) for other_hosts($scfg, $volume, idle => 1);
+    return;
+}
+
 # Proxmox has fenced a node before it starts its guests elsewhere, but a disk that still has an order cannot be deleted.
-# With `idle` also hosts that are known not to be connected: a node's orders outlive its reboot.
+# Returns the volume, if it exists.
 my sub fence_dead_hosts ($scfg, $path, %also) {
     while (my $volume = call($scfg, GET => $path, undef, unless => ['NO_SUCH_VOLUME'])) {
-        my @others = grep { $_->{host} ne own_host() } $volume->{hosts}->@* or last;
-        my %down = map { $_->{name} => $_->{state} eq 'DOWN' } call($scfg, GET => 'gateways')->@*;
-        my $dead = first {
-            all { $down{ $_->{gateway} } || $also{idle} && $_->{state} && !$_->{connected} } $_->{paths}->@*;
-        } @others or last;
+        my $dead = first { $_->{dead} } other_hosts($scfg, $volume, %also) or return $volume;
         my ($host) = $dead->{host} =~ /\A([\w.:@~-]+)\z/;
         call($scfg, DELETE => "$path/hosts/$host?" . as_of($volume), undef, unless => ['STALE_REVISION']);
     }
@@ -197,8 +269,10 @@ sub deactivate_storage (@) { return 1 }
 sub list_images ($class, $storeid, $scfg, $vmid = undef, $vollist = undef, @) {
     my @images;
     for my $volume (call($scfg, GET => "volumes?tag=pve-storage%3D$storeid")->@*) {
-        my ($name, $owner) = $volume->{name} =~ /\A\Q$storeid\E\.((?:vm|base)-(\d+)-\S+)\z/ or next;
-        my $volid = "$storeid:" . $name =~ s/\.([a-z])/\u$1/gr;
+        my $name = first { volume_name($storeid, $_) eq $volume->{name} } split(' ', $volume->{labels}{tags}{'pve-name'} // ''),
+            $volume->{name} =~ s/\A\Q$storeid\E\.//r =~ s/\.([a-z])/\u$1/gr;
+        my ($owner) = ($name // '') =~ /\A(?:vm|base)-(\d+)-/ or next;
+        my $volid = "$storeid:$name";
         next if $volume->{state} eq 'DELETING';
         next if $vollist ? !grep { $_ eq $volid } @$vollist : defined $vmid && $owner != $vmid;
         push @images, {
@@ -214,14 +288,16 @@ sub list_images ($class, $storeid, $scfg, $vmid = undef, $vollist = undef, @) {
 
 # ---- disks ----
 
-my sub whole_mib ($bytes) { return $MIB * (int(($bytes + $MIB - 1) / $MIB) || 1) }
+# Rounds no more than a volume needs: QEMU mirrors only between disks of equal size.
+my sub volume_bytes ($bytes) { return max($MIB, 4096 * int(($bytes + 4095) / 4096)) }
 
 sub alloc_image ($class, $storeid, $scfg, $vmid, $fmt, $name, $kib) {
     die "Mirach has only raw disks\n" if $fmt ne 'raw';
     die "the name '$name' does not begin with 'vm-$vmid-'\n" if $name && $name !~ /\Avm-$vmid-/;
     $name ||= $class->find_free_diskname($storeid, $scfg, $vmid);
-    my %volume = (name => volume_name($storeid, $name), sizeBytes => whole_mib($kib * 1024), pool => pool($scfg));
-    call($scfg, POST => 'volumes', { %volume, labels => { tags => { 'pve-storage' => $storeid } } });
+    $class->parse_volname($name);
+    my %volume = (name => volume_name($storeid, $name), sizeBytes => volume_bytes($kib * 1024), pool => pool($scfg));
+    call($scfg, POST => 'volumes', { %volume, labels => { tags => { 'pve-storage' => $storeid, name_tag($storeid, $name) } } });
     return $name;
 }
 
@@ -229,19 +305,49 @@ sub clone_image ($class, $scfg, $storeid, $volname, $vmid, $snap = undef) {
     my $name = $class->find_free_diskname($storeid, $scfg, $vmid);
     my %clone = (name => volume_name($storeid, $name), flattenDeep => JSON::PP::true, pool => pool($scfg));
     $clone{snapshot} = snapshot_name($snap) if $snap;
+    if (my %tag = name_tag($storeid, $name)) {
+        $clone{labels}{tags} = { call($scfg, GET => volume_path($storeid, $volname))->{labels}{tags}->%*, %tag };
+    }
     change($scfg, POST => volume_path($storeid, $volname), '/clones', \%clone);
     return $name;
 }
 
+# `mirach map` maps a snapshot as a clone for each host.
+my sub own_clone ($snapshot) { return "mapped-$snapshot->{id}-" . substr(sha256_hex(own_host()), 0, 16) }
+
+# Proxmox seldom deactivates a snapshot, and such a clone outlives a reboot.
+my sub unmap_snapshot ($scfg, $snapshot) {
+    my $disk = "$snapshot->{volume}\@$snapshot->{name}";
+    my $here = -l link_of($disk);
+    for my $name (grep { /\Amapped-$snapshot->{id}-[0-9a-f]{16}\z/ } $snapshot->{clones}->@*) {
+        my $clone = fence_dead_hosts($scfg, "volumes/$name", idle => 1) or next;
+        if (is_mapped_here($clone)) { $here = 1 }
+        elsif ($clone->{hosts}->@*) { warn still_mapped($disk, $clone->{hosts}[0]) }
+        else { call($scfg, DELETE => "volumes/$name?now=true&" . as_of($clone), undef, unless => ['NO_SUCH_VOLUME']) }
+    }
+    mirach($scfg, 'unmap', $disk) if $here;
+    unlink link_of($disk);
+    unmark(own_clone($snapshot));
+    return;
+}
+
 # Nobody may have a volume that is deleted, renamed or rolled back. Returns its path.
 my sub unused ($class, $storeid, $scfg, $volname) {
+    my $path = volume_path($storeid, $volname);
     $class->deactivate_volume($storeid, $scfg, $volname);
-    fence_dead_hosts($scfg, volume_path($storeid, $volname), idle => 1);
-    return volume_path($storeid, $volname);
+    require_no_other_host($scfg, fence_dead_hosts($scfg, $path, idle => 1) // return $path);
+    return $path;
+}
+
+# The same for a volume that gives up its name, by which its snapshots are mapped too.
+my sub released ($class, $storeid, $scfg, $volname) {
+    my $path = unused($class, $storeid, $scfg, $volname);
+    unmap_snapshot($scfg, $_) for map {@$_} call($scfg, GET => "$path/snapshots", undef, unless => ['NO_SUCH_VOLUME']);
+    return $path;
 }
 
 sub free_image ($class, $storeid, $scfg, $volname, @) {
-    my $path = unused($class, $storeid, $scfg, $volname);
+    my $path = released($class, $storeid, $scfg, $volname);
     my $volume = call($scfg, GET => $path, undef, unless => ['NO_SUCH_VOLUME']) or return;
     call($scfg, DELETE => "$path?with-snapshots=true&deferred=true&" . as_of($volume), undef, unless => ['NO_SUCH_VOLUME']);
     return;
@@ -249,7 +355,11 @@ sub free_image ($class, $storeid, $scfg, $volname, @) {
 
 sub rename_volume ($class, $scfg, $storeid, $volname, $vmid, $name = undef) {
     $name ||= $class->find_free_diskname($storeid, $scfg, $vmid);
-    change($scfg, POST => unused($class, $storeid, $scfg, $volname), '/rename', { name => volume_name($storeid, $name) });
+    $class->parse_volname($name);
+    my $path = released($class, $storeid, $scfg, $volname);
+    my %tag = name_tag($storeid, $volname, $name);
+    change($scfg, POST => $path, '/settings', { labels => { tags => \%tag } }) if %tag;
+    change($scfg, POST => $path, '/rename', { name => volume_name($storeid, $name) });
     return "$storeid:$name";
 }
 
@@ -273,7 +383,7 @@ my sub device_bytes ($path) {
 
 sub volume_resize ($class, $scfg, $storeid, $volname, $bytes, $running = undef, $snapname = undef) {
     die "a snapshot keeps its size\n" if $snapname;
-    change($scfg, POST => volume_path($storeid, $volname), '/size', { sizeBytes => whole_mib($bytes) });
+    change($scfg, POST => volume_path($storeid, $volname), '/size', { sizeBytes => volume_bytes($bytes) });
     # QEMU and resize2fs are told next, and need the kernel to know.
     my $path = $class->path($scfg, $volname, $storeid);
     my $end = time + $PATIENCE_SECONDS;
@@ -287,24 +397,31 @@ sub volume_resize ($class, $scfg, $storeid, $volname, $bytes, $running = undef, 
 # Shared, since a migration starts its target while the source runs.
 sub activate_volume ($class, $storeid, $scfg, $volname, $snapname = undef, @) {
     my $link = $class->path($scfg, $volname, $storeid, $snapname);
-    fence_dead_hosts($scfg, volume_path($storeid, $volname));
+    fence_dead_hosts($scfg, volume_path($storeid, $volname)) or die "the disk $volname does not exist\n";
+    my $volume = volume_name($storeid, $volname);
+    if ($snapname) {
+        # A host gets its NQN at its first mapping.
+        own_host() or $class->activate_volume($storeid, $scfg, $volname);
+        $volume = own_clone(call($scfg, GET => "volumes/$volume/snapshots/" . snapshot_name($snapname)));
+    }
+    make_path("$ROOT/run/udev/mirach");
+    open my $mark, '>', mark_of($volume) or die "cannot mark the disk of $volname: $!\n";
+    my $printed = mirach($scfg, 'map', disk_name($storeid, $volname, $snapname), $snapname ? () : '--shared');
     # Only that name is never given to another volume's disk.
-    my ($disk) = mirach($scfg, 'map', volume_name($storeid, $volname), '--shared') =~ m{^(/dev/disk/by-id/\S+)$}m
-        or die "udev has made no link for the disk of $volname\n";
-    make_path($LINKS);
-    symlink($disk, "$link~$$") && rename("$link~$$", $link) or die "cannot make $link: $!\n";
+    my ($disk) = $printed =~ m{^(/dev/disk/by-id/\S+)$}m or die "udev has made no link for the disk of $volname\n";
+    set_link($link, "$ROOT$disk") or die "cannot make $link: $!\n";
     return 1;
 }
 
 sub deactivate_volume ($class, $storeid, $scfg, $volname, $snapname = undef, @) {
-    return 1 if $snapname;
-    my $link = $class->path($scfg, $volname, $storeid);
+    my $link = $class->path($scfg, $volname, $storeid, $snapname);
     my $volume = call($scfg, GET => volume_path($storeid, $volname), undef, unless => ['NO_SUCH_VOLUME']);
     # The link is gone after a reboot, and the order is not.
-    if ($volume && (-l $link || grep { $_->{host} eq own_host() } $volume->{hosts}->@*)) {
-        mirach($scfg, 'unmap', volume_name($storeid, $volname));
+    if ($volume && (-l $link || !$snapname && is_mapped_here($volume))) {
+        mirach($scfg, 'unmap', disk_name($storeid, $volname, $snapname));
     }
     unlink $link;
+    unmark(volume_name($storeid, $volname)) if !$snapname;
     return 1;
 }
 
@@ -317,6 +434,14 @@ sub volume_snapshot ($class, $scfg, $storeid, $volname, $snap) {
     return;
 }
 
+# Asked for each disk before Proxmox stops and locks the guest.
+sub volume_rollback_is_possible ($class, $scfg, $storeid, $volname, $snap, @) {
+    my $path = volume_path($storeid, $volname);
+    call($scfg, GET => "$path/snapshots/" . snapshot_name($snap));
+    require_no_other_host($scfg, call($scfg, GET => $path));
+    return 1;
+}
+
 sub volume_snapshot_rollback ($class, $scfg, $storeid, $volname, $snap) {
     my $path = unused($class, $storeid, $scfg, $volname);
     change($scfg, POST => "$path/snapshots/" . snapshot_name($snap), '/rollback?' . as_of(call($scfg, GET => $path)), {});
@@ -325,7 +450,9 @@ sub volume_snapshot_rollback ($class, $scfg, $storeid, $volname, $snap) {
 
 sub volume_snapshot_delete ($class, $scfg, $storeid, $volname, $snap, @) {
     my $path = volume_path($storeid, $volname) . '/snapshots/' . snapshot_name($snap);
-    change($scfg, DELETE => $path, '?deferred=true', undef, unless => ['NO_SUCH_SNAPSHOT']);
+    my $snapshot = call($scfg, GET => $path, undef, unless => ['NO_SUCH_SNAPSHOT']) or return;
+    unmap_snapshot($scfg, $snapshot);
+    call($scfg, DELETE => "$path?deferred=true", undef, id => $snapshot->{id}, unless => ['NO_SUCH_SNAPSHOT']);
     return;
 }
 
@@ -333,15 +460,34 @@ sub volume_snapshot_needs_fsfreeze (@) { return 1 }
 
 sub volume_has_feature ($class, $scfg, $feature, $storeid, $volname, $snapname = undef, @) {
     my %of = (
-        snapshot => 'current',
+        snapshot => 'current snapshot',
         template => 'current',
         rename => 'current',
         clone => 'base snapshot',
-        copy => 'base current',
+        copy => 'base current snapshot',
         sparseinit => 'base current',
     );
     my $kind = $snapname ? 'snapshot' : ($class->parse_volname($volname))[5] ? 'base' : 'current';
     return (grep { $_ eq $kind } split ' ', $of{$feature} // '') ? 1 : undef;
+}
+
+# ---- streams ----
+
+sub volume_import_formats ($class, $scfg, $storeid, $volname, $snap = undef, $base = undef, $with_snapshots = 0, @) {
+    return defined $base || $with_snapshots ? () : 'raw+size';
+}
+
+sub volume_export_formats ($class, @arguments) { return $class->volume_import_formats(@arguments) }
+
+# Loaded late, so that all else works where an upgrade has copied only this file.
+sub volume_export (@arguments) {
+    require PVE::Storage::Custom::Mirach::Streams;
+    return PVE::Storage::Custom::Mirach::Streams::volume_export(@arguments);
+}
+
+sub volume_import (@arguments) {
+    require PVE::Storage::Custom::Mirach::Streams;
+    return PVE::Storage::Custom::Mirach::Streams::volume_import(@arguments);
 }
 
 1;

@@ -271,14 +271,16 @@ class ClosedClusterIT {
         Path ca = Files.writeString(folder.resolve("ca.pem"), mirach("ca show --pem").run(LIMIT));
 
         mirach("pool create fast --placement-groups 1 --max-bytes 64MiB").run(LIMIT);
-        inHost(DevCluster.projectDir().resolve("ops/proxmox/t/plugin.t").toString())
-                .env("MIRACH_POOL", "fast")
-                .env("MIRACH_ENDPOINT", HOST + ":7410," + HOST + ":7420")
-                .env(
-                        "MIRACH_TOKEN_FILE",
-                        Files.writeString(folder.resolve("token"), token).toString())
-                .env("MIRACH_CA", ca.toString())
-                .run(LIMIT);
+        for (String tests : List.of("plugin.t", "sequences.t")) {
+            inHost(DevCluster.projectDir().resolve("ops/proxmox/t/" + tests).toString())
+                    .env("MIRACH_POOL", "fast")
+                    .env("MIRACH_ENDPOINT", HOST + ":7410," + HOST + ":7420")
+                    .env(
+                            "MIRACH_TOKEN_FILE",
+                            Files.writeString(folder.resolve("token"), token).toString())
+                    .env("MIRACH_CA", ca.toString())
+                    .run(LIMIT);
+        }
     }
 
     private void aVolumesSocketIsForItsOwner(String uri) {
