@@ -27,7 +27,7 @@ public final class FakeAdminServer implements AutoCloseable {
      *
      * @param call method and path, e.g. {@code GET /v1/status}
      */
-    public record Received(String call, Optional<JsonNode> body) {}
+    public record Received(String call, Optional<JsonNode> body, Optional<String> ifMatch) {}
 
     private record Answer(int status, String body, boolean hangUp) {}
 
@@ -109,7 +109,8 @@ public final class FakeAdminServer implements AutoCloseable {
                         call,
                         body.length == 0
                                 ? Optional.empty()
-                                : Optional.of(Json.mapper().readTree(body))));
+                                : Optional.of(Json.mapper().readTree(body)),
+                        Optional.ofNullable(exchange.getRequestHeaders().getFirst("If-Match"))));
         Answer answer = next(call);
         if (answer.hangUp()) {
             exchange.close();

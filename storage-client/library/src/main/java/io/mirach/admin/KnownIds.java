@@ -33,7 +33,12 @@ final class KnownIds {
     void learn(AdminCall call, Object answer) {
         Matcher path = NAMES.matcher(call.path());
         boolean named = path.lookingAt();
-        if (answer instanceof VolumeView volume) {
+        if (answer instanceof VolumeView clone
+                && named
+                && call.path().substring(path.end()).equals("/clones")) {
+            // The task itself has given the name a new meaning.
+            ids.put(clone.name(), clone.id());
+        } else if (answer instanceof VolumeView volume) {
             ids.putIfAbsent(volume.name(), volume.id());
         } else if (answer instanceof SnapshotView snapshot) {
             ids.putIfAbsent(

@@ -21,7 +21,7 @@ public record VolumeLabels(@HasDefault String project, @HasDefault Map<String, S
     /** The tag of a volume that an import is filling. */
     public static final String UNFINISHED_IMPORT = "unfinished-import";
 
-    /** The tag of a clone through which a host reads a snapshot. Its name begins with "mapped-". */
+    /** The tag of a clone through which a host reads a snapshot. */
     public static final String MAPPED_SNAPSHOT = "mapped-snapshot";
 
     public static final int MAX_TAGS = 32;
@@ -75,6 +75,14 @@ public record VolumeLabels(@HasDefault String project, @HasDefault Map<String, S
         String[] parts = tag.split("=", 2);
         String value = tags.get(parts[0]);
         return value != null && (parts.length == 1 || value.equals(parts[1]));
+    }
+
+    /**
+     * Whether a volume of that name, with these labels, is a clone that {@code mirach map} made.
+     * The tag is not enough: a copy inherits it, but has data of its own.
+     */
+    public boolean marksMappedSnapshot(String volume) {
+        return has(MAPPED_SNAPSHOT) && volume.matches("mapped-[0-9]+-[0-9a-f]{16}");
     }
 
     private static void check(String key, String value) {

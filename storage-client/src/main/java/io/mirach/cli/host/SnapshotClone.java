@@ -41,7 +41,7 @@ record SnapshotClone(
     private boolean isOwn(VolumeView volume) {
         return volume.state() != Volume.State.DELETING
                 && volume.name().endsWith(suffix())
-                && volume.labels().has(TAG);
+                && volume.labels().marksMappedSnapshot(volume.name());
     }
 
     private boolean isKept(VolumeView volume) {

@@ -88,9 +88,14 @@ class MapSnapshotTest extends CliOnFakeServer {
     }
 
     private static VolumeView volume(Map<String, String> tags, HostOrderView... orders) {
+        return volume(6, NAME, tags, orders);
+    }
+
+    private static VolumeView volume(
+            long id, String name, Map<String, String> tags, HostOrderView... orders) {
         return new VolumeView(
-                6,
-                NAME,
+                id,
+                name,
                 1 << 30,
                 4 << 20,
                 OptionalLong.empty(),
@@ -178,12 +183,31 @@ class MapSnapshotTest extends CliOnFakeServer {
     void aLeftoverIsReplacedAlsoByWhoMayOnlyTrashIt() throws IOException {
         cluster()
                 .on(SNAPSHOT, snapshot(9, NAME))
+                .on(LOOK, volume(5, NAME, TAGS))
                 .on(LOOK, volume(TAGS))
                 .refuse(DELETE, "FORBIDDEN", "no", "")
                 .on(TRASH, "")
                 .on(CLONE, volume(TAGS));
         assertThat(run("map", "db@monday").exitCode()).isZero();
         assertThat(changes()).containsExactly(DELETE, TRASH, CLONE, MAP);
+        assertThat(server.received())
+                .filteredOn(each -> List.of(TRASH, MAP).contains(each.call()))
+                .extracting(each -> each.ifMatch().orElseThrow().replace("\"", ""))
+                .containsExactly("5", "6");
+    }
+
+    @Test
+    void unmapSparesACopyThatInheritedTheTag() throws IOException {
+        String copy = "copy-of-" + NAME;
+        cluster()
+                .on(SNAPSHOT, snapshot(9))
+                .refuse(LOOK, "NO_SUCH_VOLUME", "none", "")
+                .on("GET /v1/volumes", List.of(volume(7, copy, TAGS)))
+                .on(LOOK.replace(NAME, copy), volume(7, copy, TAGS))
+                .on(REVOKE.replace(NAME, copy), "")
+                .on(DELETE.replace(NAME, copy), "");
+        assertThat(run("unmap", "db@monday").out()).contains("is not mapped here");
+        assertThat(changes()).isEmpty();
     }
 
     @Test

@@ -187,8 +187,8 @@ class BackupPoliciesTest {
     void aMappedSnapshotIsSkippedButNotAVolumeThatInheritedItsTag() {
         forTag("gold", MONTH);
         Map<String, String> tags = Map.of("backup", "gold", VolumeLabels.MAPPED_SNAPSHOT, "db@s");
-        VolumeId mapped = site.create("mapped-1-ab");
-        VolumeId heir = site.create("heir");
+        VolumeId mapped = site.create("mapped-1-0123456789abcdef");
+        VolumeId heir = site.create("mapped-1-0123456789abcdef-copy");
         label(mapped, "default", tags);
         label(heir, "default", tags);
         catchUp();

@@ -133,9 +133,7 @@ public final class Coverage {
 
     /** Why it is normal that a volume gets no new schedule at present. */
     public Optional<Problem> delay(Volume volume) {
-        // A clone of such a clone inherits the tag, but has data of its own.
-        if (volume.name().startsWith("mapped-")
-                && volume.lifecycle().labels().has(VolumeLabels.MAPPED_SNAPSHOT)) {
+        if (volume.lifecycle().labels().marksMappedSnapshot(volume.name())) {
             return Optional.of(
                     new Problem(
                             ErrorCode.CONFLICT.name(),
