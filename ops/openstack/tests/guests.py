@@ -77,6 +77,12 @@ def test_one_host_writes_and_sees_an_extension_and_another_reads_the_same(cloud,
     assert not ordered(volume)
 
 
+class UdevHost(Guest):
+    def run(self, line):
+        # Otherwise udevadm does nothing in a chroot.
+        return super().run("export SYSTEMD_IGNORE_CHROOT=1; " + line)
+
+
 def lvm_label():
     """Return the first two sectors of a physical volume."""
     rest = (struct.pack("<I", 32) + b"LVM2 001" + b"a" * 32).ljust(492, b"\0")
@@ -97,7 +103,7 @@ def test_udev_shows_lvm_no_disk_of_a_driver(cloud, tmp_path):
         f"etc/udev/rules.d/{RULES}": OPS / "openstack" / RULES,
         f"etc/udev/rules.d/{GUEST_RULES}": OPS / "src/main/resources" / GUEST_RULES,
     }
-    with image(files) as folder, Guest(folder, tmp_path / "console") as host:
+    with image(files) as folder, UdevHost(folder, tmp_path / "console") as host:
 
         def types(*disks):
             host.run("udevadm trigger --action=add --settle " + " ".join(f"/sys/class/block/{d}" for d in disks))
