@@ -258,6 +258,7 @@ export type Gateway = {
   ended: EndedExport[];
   httpAddress?: string | null;
   nvmeUris: string[];
+  canAuthenticateHosts?: boolean;
 };
 export type GatewayState = "UP" | "DOWN";
 export type Health = "OK" | "WARN" | "ERROR";
@@ -269,6 +270,7 @@ export type HostOrder = {
   namespace: string;
   addresses: string[];
   paths: HostPath[];
+  authenticated?: boolean;
 };
 export type HostPath = {
   gateway: string;

@@ -31,6 +31,7 @@ import java.util.Optional;
  * @param listenNvme where hosts connect by NVMe/TCP
  * @param ca a file with the CA of the cluster, if it is to join by the enrolment of its key
  * @param backups present if it is a backup worker
+ * @param requireNvmeAuthentication whether to refuse the hosts of orders without secrets
  */
 public record GatewayConfig(
         String name,
@@ -46,7 +47,8 @@ public record GatewayConfig(
         Optional<NodeAddress> httpAddress,
         List<NvmeAddress> listenNvme,
         Optional<Path> ca,
-        Optional<WorkerConfig> backups) {
+        Optional<WorkerConfig> backups,
+        boolean requireNvmeAuthentication) {
     public static final int DEFAULT_THREADS =
             Math.max(1, Math.min(4, Runtime.getRuntime().availableProcessors() / 2));
 

@@ -33,6 +33,7 @@ import java.util.Optional;
  * state-dir: /var/lib/mirach/gateway
  * ca: /etc/mirach/ca.pem             # to join by the enrolment of its key; default: by a code
  * auto-attach: false                 # default
+ * require-nvme-authentication: false # default
  * io-timeout: 0s                     # default: wait for the cluster, as a disk would
  * limits:                            # all with defaults
  *   connections: 4000
@@ -62,6 +63,7 @@ public final class GatewayConfigFile {
             String stateDir,
             String ca,
             Boolean autoAttach,
+            Boolean requireNvmeAuthentication,
             String ioTimeout,
             String httpAddress,
             BackupSettings.Content backups,
@@ -142,7 +144,8 @@ public final class GatewayConfigFile {
                                                 size(
                                                         "limits.restore-rate",
                                                         limits.restoreRate(),
-                                                        WorkerConfig.DEFAULT_RESTORE_RATE))));
+                                                        WorkerConfig.DEFAULT_RESTORE_RATE))),
+                Boolean.TRUE.equals(content.requireNvmeAuthentication()));
     }
 
     /** One, or several with commas between, as {@code --endpoint} takes them. */

@@ -107,7 +107,8 @@ final class GatewayProcess implements AutoCloseable {
                                 limits.handshakeTimeout(),
                                 limits.stallTimeout(),
                                 limits.peerTimeout(),
-                                limits.maxPooledBytesPerConnection()),
+                                limits.maxPooledBytesPerConnection(),
+                                config.requireNvmeAuthentication()),
                         server.budget(),
                         loops);
         this.clients = new NbdClients(exports, exports::audienceOf, keyring);

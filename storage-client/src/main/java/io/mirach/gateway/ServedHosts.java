@@ -5,6 +5,7 @@ import io.mirach.client.VolumeIo;
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.HostOrder;
+import io.mirach.model.HostSecrets;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
 import io.mirach.nvme.Subsystem;
@@ -13,6 +14,7 @@ import io.mirach.protocol.cluster.GatewayRun;
 import io.mirach.protocol.cluster.MapScope;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -34,6 +36,8 @@ final class ServedHosts implements SubsystemCatalog {
     private static final long DEAF_NANOS = Duration.ofSeconds(15).toNanos();
     private static final long REFRESH_TIMEOUT_SECONDS = 5;
 
+    private record Fetched(Optional<Long> version, CompletableFuture<HostSecrets> answer) {}
+
     private final MirachClient client;
     private final String gateway;
     private final GatewayMetrics metrics;
@@ -44,6 +48,7 @@ final class ServedHosts implements SubsystemCatalog {
     // Guarded by this. The question to the leader that is under way, and the one that follows it.
     private CompletableFuture<Void> asked = CompletableFuture.completedFuture(null);
     private Optional<CompletableFuture<Void>> next = Optional.empty();
+    private final Map<String, Fetched> secrets = new HashMap<>();
     private long version;
     private boolean closed;
 
@@ -81,6 +86,7 @@ final class ServedHosts implements SubsystemCatalog {
                         .follow(order, volume.sizeBytes());
             }
         }
+        secrets.keySet().retainAll(ordered);
         for (String nqn : Set.copyOf(subsystems.keySet())) {
             if (!ordered.contains(nqn)) {
                 withdraw(subsystems.remove(nqn), image);
@@ -212,7 +218,20 @@ final class ServedHosts implements SubsystemCatalog {
                         });
     }
 
-    Collection<Subsystem> all() {
+    @Override
+    public synchronized CompletableFuture<HostSecrets> secretsOf(HostOrder order) {
+        Fetched known = secrets.get(order.subsystemNqn());
+        if (known == null
+                || !known.version().equals(order.secretsVersion())
+                || known.answer().isCompletedExceptionally()) {
+            known = new Fetched(order.secretsVersion(), client.secretsOf(order));
+            secrets.put(order.subsystemNqn(), known);
+        }
+        return known.answer().copy();
+    }
+
+    @Override
+    public Collection<Subsystem> all() {
         return subsystems.values();
     }
 

@@ -1,6 +1,7 @@
 package io.mirach.host;
 
 import io.mirach.model.HostOrder;
+import io.mirach.model.HostSecrets;
 import io.mirach.model.NvmeAddress;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
@@ -9,6 +10,7 @@ import java.net.InetSocketAddress;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -93,11 +95,66 @@ public final class NvmeHost {
                 + ",ctrl_loss_tmo=-1,reconnect_delay=1";
     }
 
+    /** The same with secrets, so the line must not be shown. */
+    public static String options(
+            HostIdentity host,
+            String subsystem,
+            NvmeAddress gateway,
+            Optional<HostSecrets> secrets) {
+        return options(host, subsystem, gateway)
+                + secrets.map(both -> ",dhchap_secret=" + both.host().text()).orElse("")
+                + secrets.flatMap(HostSecrets::controller)
+                        .map(secret -> ",dhchap_ctrl_secret=" + secret.text())
+                        .orElse("");
+    }
+
+    /** Whether it has DH-HMAC-CHAP. Kernels without it may list and accept its options too. */
+    public boolean canAuthenticate() {
+        return Files.exists(machine.file("/sys/bus/workqueue/devices/nvme-auth-wq"));
+    }
+
+    /** Those with which it was connected. */
+    public Optional<HostSecrets> secretsOf(Controller controller) {
+        return secret(controller, "dhchap_secret")
+                .map(host -> HostSecrets.parse(host, secret(controller, "dhchap_ctrl_secret")));
+    }
+
+    private Optional<String> secret(Controller controller, String attribute) {
+        return Machine.read(machine.file("/sys/class/nvme/" + controller.name()).resolve(attribute))
+                .filter(text -> !text.equals("none"));
+    }
+
+    /**
+     * Linux lets every user read a controller's secrets in sysfs. Closing those files would be too
+     * late, since they exist while it connects. So this closes the folder in which they will
+     * appear.
+     */
+    private void hideSecrets() {
+        Path controllers = machine.file("/sys/class/nvme-fabrics/ctl");
+        try {
+            Files.setPosixFilePermissions(
+                    controllers, PosixFilePermissions.fromString("rwx------"));
+        } catch (IOException failure) {
+            throw Machine.cannot("close " + controllers + " to other users", failure);
+        }
+    }
+
     /** Adds the path, unless the kernel has it. The kernel does not repeat a first attempt. */
     public void connect(HostIdentity host, String subsystem, NvmeAddress gateway) {
+        connect(host, subsystem, gateway, Optional.empty());
+    }
+
+    public void connect(
+            HostIdentity host,
+            String subsystem,
+            NvmeAddress gateway,
+            Optional<HostSecrets> secrets) {
+        if (secrets.isPresent()) {
+            hideSecrets();
+        }
         try {
             if (controller(subsystem, gateway).isEmpty()) {
-                machine.tell(machine.file(FABRICS), options(host, subsystem, gateway));
+                machine.tell(machine.file(FABRICS), options(host, subsystem, gateway, secrets));
             }
         } catch (IOException failure) {
             // Another process may have been first.

@@ -11,28 +11,28 @@ import java.util.function.Supplier;
 /** Answers a controller's admin commands. None waits for memory or for a volume's limits. */
 // Confined to its connection's event loop.
 final class AdminQueue implements Queue {
-    private static final int GET_LOG_PAGE = 0x02;
-    private static final int IDENTIFY = 0x06;
+    static final int GET_LOG_PAGE = 0x02;
+    static final int IDENTIFY = 0x06;
     private static final int ABORT = 0x08;
     private static final int SET_FEATURES = 0x09;
     private static final int GET_FEATURES = 0x0a;
     private static final int EVENT_REQUEST = 0x0c;
-    private static final int KEEP_ALIVE = 0x18;
+    static final int KEEP_ALIVE = 0x18;
 
-    private static final int PROPERTY_SET = 0;
-    private static final int PROPERTY_GET = 4;
-    private static final int CAPABILITIES = 0x00;
-    private static final int VERSION = 0x08;
-    private static final int CONFIGURATION = 0x14;
-    private static final int STATUS = 0x1c;
-    private static final int ENABLE = 1;
-    private static final int SHUT_DOWN = 3 << 14;
+    static final int PROPERTY_SET = 0;
+    static final int PROPERTY_GET = 4;
+    static final int CAPABILITIES = 0x00;
+    static final int VERSION = 0x08;
+    static final int CONFIGURATION = 0x14;
+    static final int STATUS = 0x1c;
+    static final int ENABLE = 1;
+    static final int SHUT_DOWN = 3 << 14;
     private static final int READY = 1;
     private static final int IS_SHUTTING_DOWN = 1 << 2;
-    private static final int IS_SHUT_DOWN = 2 << 2;
+    static final int IS_SHUT_DOWN = 2 << 2;
 
     /** The queue size; contiguous queues; ready within 7.5 s; the NVM command set. */
-    private static final long CAPABLE =
+    static final long CAPABLE =
             (Connecting.MAX_QUEUE_ENTRIES - 1) | (1L << 16) | (15L << 24) | (1L << 37);
 
     private static final int QUEUE_COUNT = 0x07;

@@ -1,13 +1,19 @@
 package io.mirach.nvme;
 
+import io.mirach.model.HostOrder;
+import io.mirach.model.HostSecrets;
 import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A connection until its Connect is answered. Whatever else comes, or fails, ends it. */
+/** A connection until its host is admitted. Whatever else comes, or fails, ends it. */
 // Confined to its connection's event loop.
 final class Connecting implements Queue {
     static final int MAX_QUEUE_ENTRIES = 128;
@@ -15,6 +21,7 @@ final class Connecting implements Queue {
     private static final int CONNECT = 1;
     private static final int DATA_BYTES = 1024;
     private static final int ANY_CONTROLLER = 0xffff;
+    private static final int MUST_AUTHENTICATE = 1 << 17;
     // What a refusal points at: an offset in the command, or in its data.
     private static final int QUEUE_AT = 42;
     private static final int ENTRIES_AT = 44;
@@ -29,6 +36,10 @@ final class Connecting implements Queue {
             return command.dword10 >>> 16;
         }
 
+        long keepAliveMs() {
+            return Integer.toUnsignedLong(command.dword12);
+        }
+
         int entries() {
             return (command.dword11 & 0xffff) + 1;
         }
@@ -37,15 +48,20 @@ final class Connecting implements Queue {
     private final QueueConnection connection;
     private final SubsystemCatalog catalog;
     private final LocalPeers localPeers;
+    private final Executor arithmetic;
     private boolean asked;
-    private boolean ended;
     // Made for this connection, and not yet shown to the host.
     private @Nullable Controller made;
 
-    Connecting(QueueConnection connection, SubsystemCatalog catalog, LocalPeers localPeers) {
+    Connecting(
+            QueueConnection connection,
+            SubsystemCatalog catalog,
+            LocalPeers localPeers,
+            Executor arithmetic) {
         this.connection = connection;
         this.catalog = catalog;
         this.localPeers = localPeers;
+        this.arithmetic = arithmetic;
     }
 
     @Override
@@ -84,7 +100,7 @@ final class Connecting implements Queue {
         } else if (connection.peer().plain()) {
             lookUp(request);
         } else {
-            after(
+            connection.after(
                     localPeers.isTrusted(connection.peer()),
                     trusted -> {
                         if (trusted) {
@@ -99,7 +115,7 @@ final class Connecting implements Queue {
     private void lookUp(Request request) {
         if (request.queueId() == 0) {
             // An old map would refuse a new order, and would shrink the host's disk.
-            after(catalog.refresh(), fresh -> admit(request));
+            connection.after(catalog.refresh(), fresh -> admit(request));
         } else {
             admit(request);
         }
@@ -108,7 +124,15 @@ final class Connecting implements Queue {
     private void admit(Request request) {
         Command command = request.command();
         Subsystem subsystem = catalog.known(request.subsystem()).orElse(null);
-        if (subsystem == null) {
+        if (request.queueId() == 0 && request.controllerId() != ANY_CONTROLLER) {
+            refuse(
+                    command,
+                    Status.INVALID_CONNECT,
+                    IN_DATA | CONTROLLER_AT,
+                    "it names a controller");
+        } else if (request.queueId() == 0 && request.subsystem().equals(DiscoveryQueue.NQN)) {
+            discover(request);
+        } else if (subsystem == null) {
             refuse(
                     command,
                     request.queueId() == 0 ? Status.NO_SUCH_SUBSYSTEM : Status.INVALID_CONNECT,
@@ -116,45 +140,111 @@ final class Connecting implements Queue {
                     "no order for its subsystem names this gateway");
         } else if (!subsystem.order().host().equals(request.host())) {
             refuse(command, Status.INVALID_HOST, 0, "it is not the host of " + subsystem);
-        } else if (!connection.peer().isAdmittedBy(subsystem.order())) {
+        } else if (!connection.peer().hasAddressIn(subsystem.order())) {
             refuse(command, Status.INVALID_HOST, 0, "its address is not in the order " + subsystem);
-        } else if (request.queueId() != 0) {
-            join(request, subsystem);
-        } else if (request.controllerId() != ANY_CONTROLLER) {
+        } else if (!connection.limits().allow(subsystem.order())) {
             refuse(
                     command,
-                    Status.INVALID_CONNECT,
-                    IN_DATA | CONTROLLER_AT,
-                    "it names a controller");
+                    Status.INVALID_HOST,
+                    0,
+                    "this gateway requires authentication, and the order "
+                            + subsystem
+                            + " has no secret");
         } else {
-            create(request, subsystem);
+            boolean admin = request.queueId() == 0;
+            int id = admin ? subsystem.nextControllerId() : request.controllerId();
+            authenticate(
+                    request,
+                    id,
+                    List.of(subsystem.order()),
+                    (proven, last, answer) -> {
+                        proven.forEach(connection::hasProvenSecretOf);
+                        if (admin) {
+                            create(request, subsystem, id, answer);
+                        } else {
+                            join(request, subsystem, last, answer);
+                        }
+                    });
         }
     }
 
-    private void create(Request request, Subsystem subsystem) {
-        Controller controller = subsystem.connect(connection, request.hostId());
+    private void discover(Request request) {
+        Supplier<List<HostOrder>> orders =
+                () ->
+                        catalog.all().stream()
+                                .map(Subsystem::order)
+                                .filter(order -> order.host().equals(request.host()))
+                                .filter(connection.peer()::hasAddressIn)
+                                .filter(connection.limits()::allow)
+                                .toList();
+        int id = DiscoveryQueue.nextControllerId();
+        authenticate(
+                request,
+                id,
+                orders.get(),
+                (proven, last, answer) -> {
+                    connection.become(
+                            new DiscoveryQueue(
+                                    connection, id, orders, proven, request.keepAliveMs()));
+                    answer.run();
+                });
+    }
+
+    /** If any of the orders has secrets, the host is admitted only after it has proven one. */
+    private void authenticate(
+            Request request,
+            int controllerId,
+            List<HostOrder> orders,
+            Authentication.Admission admission) {
+        Command connect = request.command();
+        connection.number(request.queueId(), request.entries());
+        Map<HostOrder, CompletableFuture<HostSecrets>> fetching = new LinkedHashMap<>();
+        orders.stream()
+                .filter(order -> order.secretsVersion().isPresent())
+                .forEach(order -> fetching.put(order, catalog.secretsOf(order)));
+        if (fetching.isEmpty()) {
+            admission.admit(
+                    List.of(),
+                    connect,
+                    () -> connection.answer(connect.id, Status.SUCCESS, controllerId));
+            return;
+        }
+        connection.after(
+                CompletableFuture.allOf(fetching.values().toArray(CompletableFuture<?>[]::new)),
+                fetched -> {
+                    Map<HostOrder, HostSecrets> secrets = new LinkedHashMap<>();
+                    fetching.forEach((order, answer) -> secrets.put(order, answer.join()));
+                    ChapExchange exchange =
+                            new ChapExchange(request.host(), request.subsystem(), secrets);
+                    connection.require(
+                            new Authentication(connection, exchange, arithmetic, admission));
+                    connection.answer(connect.id, Status.SUCCESS, controllerId | MUST_AUTHENTICATE);
+                });
+    }
+
+    private void create(Request request, Subsystem subsystem, int id, Runnable answer) {
+        Controller controller = subsystem.connect(connection, request.hostId(), id);
         if (controller == null) {
             connection.finish();
             return;
         }
         made = controller;
-        long keepAliveMs = Integer.toUnsignedLong(request.command().dword12);
         // The host repeats what its old controller had no answer to, and then goes on writing.
         // Old reads would harm no data, but pile up with each repetition.
-        after(
+        connection.after(
                 subsystem.settled(),
-                settled ->
-                        accept(
-                                request,
-                                controller,
-                                new AdminQueue(connection, controller, catalog, keepAliveMs)));
+                settled -> {
+                    connection.become(
+                            new AdminQueue(connection, controller, catalog, request.keepAliveMs()));
+                    answer.run();
+                });
     }
 
-    private void join(Request request, Subsystem subsystem) {
+    private void join(Request request, Subsystem subsystem, Command last, Runnable answer) {
         Controller controller = subsystem.controller(request.controllerId());
         if (controller == null || !controller.hostId.equals(request.hostId())) {
             refuse(
-                    request.command(),
+                    last,
                     Status.INVALID_CONNECT,
                     IN_DATA | CONTROLLER_AT,
                     "its controller is not there");
@@ -162,32 +252,11 @@ final class Connecting implements Queue {
         }
         IoQueue queue = new IoQueue(connection, controller);
         if (controller.join(request.queueId(), queue)) {
-            accept(request, controller, queue);
+            connection.become(queue);
+            answer.run();
         } else {
-            refuse(request.command(), Status.INVALID_CONNECT, QUEUE_AT, "no such queue is free");
+            refuse(last, Status.INVALID_CONNECT, QUEUE_AT, "no such queue is free");
         }
-    }
-
-    private void accept(Request request, Controller controller, Queue queue) {
-        connection.become(queue, request.queueId(), request.entries());
-        connection.answer(request.command().id, Status.SUCCESS, controller.id);
-    }
-
-    /** In doubt the connection is closed: the host tries again, and keeps its disk. */
-    private <T> void after(CompletableFuture<T> step, Consumer<T> next) {
-        step.whenComplete(
-                (value, failure) ->
-                        connection.onLoop(
-                                () -> {
-                                    if (ended) {
-                                        return;
-                                    }
-                                    if (failure == null) {
-                                        next.accept(value);
-                                    } else {
-                                        connection.giveUp("it cannot be judged: " + failure);
-                                    }
-                                }));
     }
 
     private void refuse(Command command, Status status, int result, String why) {
@@ -197,7 +266,6 @@ final class Connecting implements Queue {
 
     @Override
     public void onEnd() {
-        ended = true;
         if (made != null) {
             made.subsystem.disconnect(made, "its host did not wait for it");
         }

@@ -1,5 +1,6 @@
 package io.mirach.nvme;
 
+import io.mirach.model.HostOrder;
 import java.time.Duration;
 
 /**
@@ -10,10 +11,16 @@ import java.time.Duration;
  * @param stallTimeout for the rest of a PDU, for data that was asked for, and for taking replies
  * @param peerTimeout see {@link io.mirach.serving.TcpListeners#configure}
  * @param maxPooledBytes of the shared memory, for one connection
+ * @param requireAuthentication whether to refuse the hosts of orders without secrets
  */
 public record NvmeLimits(
         int maxConnections,
         Duration handshakeTimeout,
         Duration stallTimeout,
         Duration peerTimeout,
-        long maxPooledBytes) {}
+        long maxPooledBytes,
+        boolean requireAuthentication) {
+    boolean allow(HostOrder order) {
+        return !requireAuthentication || order.secretsVersion().isPresent();
+    }
+}

@@ -4,6 +4,7 @@ import io.mirach.client.transport.EventLoops;
 import io.mirach.model.NvmeAddress;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.serving.MemoryBudget;
 import io.mirach.serving.ReceiveBuffers;
 import io.mirach.serving.TcpListeners;
@@ -19,7 +20,10 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashSet;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.LinkedBlockingQueue;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,6 +38,9 @@ public final class NvmeServer implements AutoCloseable {
     private final MemoryBudget budget;
     private final EventLoops loops;
     private final LocalPeers localPeers;
+    // Each connection has one task at most. A flood of handshakes takes one core, and no event
+    // loop.
+    private final ExecutorService arithmetic;
     private final ChannelGroup channels =
             new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
     // Guarded by this, as all below. The oldest first.
@@ -54,6 +61,12 @@ public final class NvmeServer implements AutoCloseable {
         this.budget = budget;
         this.loops = loops;
         this.localPeers = new LocalPeers(Path.of("/proc/self"));
+        this.arithmetic =
+                Scheduler.workers(
+                        1,
+                        Duration.ofMinutes(1),
+                        new LinkedBlockingQueue<>(limits.maxConnections()),
+                        task -> Scheduler.daemon("nvme-auth", task));
     }
 
     /**
@@ -94,7 +107,8 @@ public final class NvmeServer implements AutoCloseable {
     }
 
     private void accept(SocketChannel channel, boolean plain) {
-        Peer peer = new Peer(channel.remoteAddress(), channel.localAddress(), plain);
+        Peer peer =
+                new Peer(channel.remoteAddress(), channel.localAddress(), plain, Optional.empty());
         QueueConnection connection = new QueueConnection(channel, peer, this);
         if (!admit(connection)) {
             complain(peer, limits.maxConnections() + " connections are open");
@@ -150,7 +164,7 @@ public final class NvmeServer implements AutoCloseable {
     }
 
     Queue connecting(QueueConnection connection) {
-        return new Connecting(connection, catalog, localPeers);
+        return new Connecting(connection, catalog, localPeers, arithmetic);
     }
 
     NvmeLimits limits() {
@@ -169,5 +183,6 @@ public final class NvmeServer implements AutoCloseable {
     public void close() {
         channels.close().awaitUninterruptibly();
         localPeers.close();
+        arithmetic.shutdownNow();
     }
 }

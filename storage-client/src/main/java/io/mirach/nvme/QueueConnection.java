@@ -1,5 +1,6 @@
 package io.mirach.nvme;
 
+import io.mirach.model.HostOrder;
 import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.serving.MemoryBudget;
 import io.netty.buffer.ByteBuf;
@@ -13,7 +14,10 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,12 +32,13 @@ final class QueueConnection extends ChannelInboundHandlerAdapter implements PduR
     private static final long LONGEST_CHECK_MS = 5000;
 
     private final Channel channel;
-    private final Peer peer;
+    private volatile Peer peer;
     private final NvmeServer server;
     private final PduReader reader;
     private final PduWriter writer;
     private final long checkMs;
     private Queue queue;
+    private @Nullable Authentication authentication;
     private int queueId;
     private int entries = 2;
     private int head;
@@ -127,7 +132,11 @@ final class QueueConnection extends ChannelInboundHandlerAdapter implements PduR
         }
         head = (head + 1) % entries;
         writer.queueIsAt(queueId, head);
-        queue.onCommand(command);
+        if (authentication != null && authentication.takes(command)) {
+            authentication.onCommand(command);
+        } else {
+            queue.onCommand(command);
+        }
     }
 
     @Override
@@ -153,12 +162,41 @@ final class QueueConnection extends ChannelInboundHandlerAdapter implements PduR
     }
 
     /** Its Connect is accepted. */
-    void become(Queue connected, int id, int size) {
-        queue = connected;
+    void number(int id, int size) {
         queueId = id;
         entries = size;
         writer.queueIsAt(id, head);
-        server.connected(this);
+    }
+
+    void require(Authentication required) {
+        authentication = required;
+    }
+
+    void hasProvenSecretOf(HostOrder order) {
+        peer = new Peer(peer.remote(), peer.local(), peer.plain(), order.secretsVersion());
+    }
+
+    /** Its host is admitted. */
+    void become(Queue connected) {
+        queue = connected;
+        // Anybody may ask for discovery, so such connections keep giving way to new ones.
+        if (!(connected instanceof DiscoveryQueue)) {
+            server.connected(this);
+        }
+    }
+
+    /** In doubt the connection is closed: the host tries again, and keeps its disk. */
+    <T> void after(CompletableFuture<T> step, Consumer<T> next) {
+        step.whenComplete(
+                (value, failure) ->
+                        onLoop(
+                                () -> {
+                                    if (failure != null) {
+                                        giveUp("it cannot be judged: " + failure);
+                                    } else if (!ended) {
+                                        next.accept(value);
+                                    }
+                                }));
     }
 
     void answer(int commandId, Status status, long result) {

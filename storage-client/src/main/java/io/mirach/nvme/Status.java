@@ -23,6 +23,7 @@ public enum Status {
     /** Linux 6.12 removes the disk at this, so only the meta leader's word leads to it. */
     NO_SUCH_SUBSYSTEM(0x182, true),
     INVALID_HOST(0x184, false),
+    AUTHENTICATION_REQUIRED(0x191, false),
     WRITE_FAULT(0x280, false),
     READ_ERROR(0x281, false),
     /** The host repeats the command, on another path if it has one. */

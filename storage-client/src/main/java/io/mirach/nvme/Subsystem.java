@@ -243,13 +243,23 @@ public final class Subsystem {
         look();
     }
 
+    /** Reserves nothing, since the host may never authenticate. */
+    synchronized int nextControllerId() {
+        do {
+            controllerPair = (controllerPair + 1) % CONTROLLER_PAIRS;
+        } while (controllers.stream().anyMatch(each -> (each.id - 1) / 2 == controllerPair));
+        boolean even = order.pathAt(names.gateway()).filter(HostOrder.Path::even).isPresent();
+        return 2 * controllerPair + (even ? 2 : 1);
+    }
+
     /**
      * A new controller in place of the host's old one between the same addresses; null once the
-     * order has ended. It must not be shown to the host before {@link #settled} is done.
+     * order has ended or no longer admits it, or if the id is taken. It must not be shown to the
+     * host before {@link #settled} is done.
      */
-    synchronized @Nullable Controller connect(QueueConnection admin, UUID hostId) {
+    synchronized @Nullable Controller connect(QueueConnection admin, UUID hostId, int id) {
         HostOrder.Path path = order.pathAt(names.gateway()).orElse(null);
-        if (ended || path == null) {
+        if (ended || path == null || !admin.peer().isAdmittedBy(order) || controller(id) != null) {
             return null;
         }
         for (Controller old : controllers) {
@@ -257,10 +267,6 @@ public final class Subsystem {
                 disconnect(old, "its host has connected anew");
             }
         }
-        do {
-            controllerPair = (controllerPair + 1) % CONTROLLER_PAIRS;
-        } while (controllers.stream().anyMatch(each -> (each.id - 1) / 2 == controllerPair));
-        int id = 2 * controllerPair + (path.even() ? 2 : 1);
         Controller controller = new Controller(this, id, hostId, admin);
         controllers.add(controller);
         if (active == null || active.hasEndedIo()) {

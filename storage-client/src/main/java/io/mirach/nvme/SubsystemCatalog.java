@@ -1,5 +1,8 @@
 package io.mirach.nvme;
 
+import io.mirach.model.HostOrder;
+import io.mirach.model.HostSecrets;
+import java.util.Collection;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -13,4 +16,10 @@ public interface SubsystemCatalog {
      * call. Fails after a few seconds without it.
      */
     CompletableFuture<Void> refresh();
+
+    /** As far as is known here. */
+    Collection<Subsystem> all();
+
+    /** Of an order that has secrets. Fails if the meta leader is needed and does not answer. */
+    CompletableFuture<HostSecrets> secretsOf(HostOrder order);
 }

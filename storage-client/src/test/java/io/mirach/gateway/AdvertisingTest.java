@@ -40,7 +40,8 @@ class AdvertisingTest {
                         Optional.empty(),
                         List.of(),
                         Optional.empty(),
-                        Optional.empty());
+                        Optional.empty(),
+                        false);
         return Advertising.uris(config, addresses, false);
     }
 

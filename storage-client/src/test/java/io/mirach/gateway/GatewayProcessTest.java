@@ -63,7 +63,8 @@ class GatewayProcessTest {
                 httpAddress,
                 List.of(),
                 Optional.empty(),
-                Optional.empty());
+                Optional.empty(),
+                false);
     }
 
     private void start(String... listen) {

@@ -108,6 +108,9 @@ public final class FakeMachine extends Machine {
         connected.add(line);
         put(folder + "subsysnqn", options.get("nqn"));
         put(folder + "state", "live");
+        for (String secret : List.of("dhchap_secret", "dhchap_ctrl_secret")) {
+            put(folder + secret, options.getOrDefault(secret, "none"));
+        }
         put(
                 folder + "address",
                 "traddr=%s,trsvcid=%s,src_addr=127.0.0.1"

@@ -10,6 +10,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -109,7 +110,8 @@ class AdmissionTest {
                 new Peer(
                         new InetSocketAddress("127.0.0.1", 50_000),
                         new InetSocketAddress("127.0.0.1", 4420),
-                        false);
+                        false,
+                        Optional.empty());
 
         try (LocalPeers peers = new LocalPeers(proc)) {
             assertThat(peers.isTrusted(peer).join()).isEqualTo(trusted);

@@ -8,6 +8,7 @@ import io.mirach.client.VolumeIo;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.model.Attachment;
 import io.mirach.model.HostOrder;
+import io.mirach.model.HostSecrets;
 import io.mirach.model.NvmeAddress;
 import io.mirach.model.VolumeId;
 import io.mirach.nbd.SparseVolume;
@@ -16,11 +17,15 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 
 /** A real target with one subsystem, whose cluster and clock are the test's. */
 final class OneSubsystem implements AutoCloseable, Subsystem.Cluster, SubsystemCatalog {
@@ -57,6 +62,8 @@ final class OneSubsystem implements AutoCloseable, Subsystem.Cluster, SubsystemC
             new ConcurrentLinkedQueue<>();
     volatile boolean hearsLeader = true;
     volatile boolean due;
+    final List<Subsystem> others = new CopyOnWriteArrayList<>();
+    final Map<Long, HostSecrets> secretsByVersion = new ConcurrentHashMap<>();
     volatile Runnable onRefresh = () -> {};
     private final AtomicLong nanos = new AtomicLong();
     private final EventLoops loops = EventLoops.start("target", 2);
@@ -68,12 +75,26 @@ final class OneSubsystem implements AutoCloseable, Subsystem.Cluster, SubsystemC
     }
 
     OneSubsystem(Attachment.Mode mode, String listen, Duration patience, int connections) {
+        this(mode, listen, patience, connections, false);
+    }
+
+    OneSubsystem(
+            Attachment.Mode mode,
+            String listen,
+            Duration patience,
+            int connections,
+            boolean requireAuthentication) {
         subsystem =
                 new Subsystem(
                         new Subsystem.Names("db", NAMESPACE, "b"), order(mode), SIZE_BYTES, this);
         NvmeLimits limits =
                 new NvmeLimits(
-                        connections, patience, patience, Duration.ofMinutes(1), MEMORY_BYTES / 2);
+                        connections,
+                        patience,
+                        patience,
+                        Duration.ofMinutes(1),
+                        MEMORY_BYTES / 2,
+                        requireAuthentication);
         server = new NvmeServer(this, limits, budget, loops);
         address = server.listen(NvmeAddress.parse(listen));
     }
@@ -167,6 +188,17 @@ final class OneSubsystem implements AutoCloseable, Subsystem.Cluster, SubsystemC
 
     @Override
     public void changed() {}
+
+    @Override
+    public List<Subsystem> all() {
+        return Stream.concat(Stream.of(subsystem), others.stream()).toList();
+    }
+
+    @Override
+    public CompletableFuture<HostSecrets> secretsOf(HostOrder order) {
+        return CompletableFuture.supplyAsync(
+                () -> order.secretsVersion().map(secretsByVersion::get).orElseThrow());
+    }
 
     @Override
     public long nanoTime() {

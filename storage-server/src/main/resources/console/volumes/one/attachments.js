@@ -58,11 +58,11 @@ function holder(volume, gateway) {
 }
 
 /** @type {(volume: Volume, order: HostOrder) => Leaf} */
-const mappedHost = (volume, { host, mode, namespace, paths }) =>
+const mappedHost = (volume, { host, mode, namespace, paths, authenticated }) =>
   div(
     { class: "holder", key: `host ${host}` },
     header(
-      div({ class: "row" }, strong(host), quiet(dotted(MODES[mode], "NVMe/TCP"))),
+      div({ class: "row" }, strong(host), quiet(dotted(MODES[mode], "NVMe/TCP", authenticated && "authenticated"))),
       actionButton(detachHosts([{ volume, host }]), "small"),
     ),
     paths.map((path) =>

@@ -145,7 +145,14 @@ public final class FirstReads {
 
     private HostOrderView order(String volume) {
         var request =
-                new HostOrderRequest(HOST, List.of(), Attachment.Mode.SHARED, List.of(), false);
+                new HostOrderRequest(
+                        HOST,
+                        List.of(),
+                        Attachment.Mode.SHARED,
+                        List.of(),
+                        false,
+                        Optional.empty(),
+                        Optional.empty());
         return new HostClient(admin).order(volume, request, Duration.ofSeconds(60));
     }
 

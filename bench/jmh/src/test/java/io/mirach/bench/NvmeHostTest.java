@@ -9,6 +9,7 @@ import io.mirach.client.VolumeIo;
 import io.mirach.client.transport.EventLoops;
 import io.mirach.model.Attachment;
 import io.mirach.model.HostOrder;
+import io.mirach.model.HostSecrets;
 import io.mirach.model.NvmeAddress;
 import io.mirach.model.VolumeId;
 import io.mirach.nvme.NvmeLimits;
@@ -67,7 +68,7 @@ class NvmeHostTest {
     private final NvmeServer server =
             new NvmeServer(
                     cluster,
-                    new NvmeLimits(16, LIMIT, LIMIT, LIMIT, 4 << 20),
+                    new NvmeLimits(16, LIMIT, LIMIT, LIMIT, 4 << 20, false),
                     new MemoryBudget(1 << 20, 8 << 20),
                     targetLoops);
     private NvmeAddress address;
@@ -92,6 +93,16 @@ class NvmeHostTest {
 
         @Override
         public void changed() {}
+
+        @Override
+        public List<Subsystem> all() {
+            return List.of(subsystem);
+        }
+
+        @Override
+        public CompletableFuture<HostSecrets> secretsOf(HostOrder asked) {
+            throw new AssertionError("the order has no secrets");
+        }
 
         @Override
         public long nanoTime() {

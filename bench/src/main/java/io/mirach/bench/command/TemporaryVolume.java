@@ -112,7 +112,13 @@ final class TemporaryVolume {
     HostOrderView order(Optional<String> gateway, Attachment.Mode mode, Optional<String> address) {
         HostOrderRequest request =
                 new HostOrderRequest(
-                        host, gateway.stream().toList(), mode, address.stream().toList(), false);
+                        host,
+                        gateway.stream().toList(),
+                        mode,
+                        address.stream().toList(),
+                        false,
+                        Optional.empty(),
+                        Optional.empty());
         return new HostClient(admin).order(name, request, EXPORT_LIMIT);
     }
 

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -125,6 +126,24 @@ class DisksScriptTest {
         program("systemctl", "echo stopping");
         assertThat(run("shutdown")).isEqualTo("unmounted /dev/nvme1n1p1\ndisconnected nvme1\n");
         assertThat(root.resolve("sys/class/nvme/nvme1/delete_controller")).hasContent("1");
+    }
+
+    @Test
+    void aSecretGoesOnlyToAKernelThatUsesItAndIsHidden() throws Exception {
+        String line = path("nqn.a", 4420) + ",dhchap_secret=DHHC";
+        put("etc/mirach/disks/a.conf", line + "\n");
+        put("etc/nvme/hostnqn", "nqn.host\n");
+        program("sleep", "exit 1");
+        Path controllers = put("sys/class/nvme-fabrics/ctl/uevent", "").getParent();
+        Path fabrics = put("dev/nvme-fabrics", "");
+        assertThat(run("keep")).contains("NVMe authentication").doesNotContain("DHHC");
+        assertThat(fabrics).isEmptyFile();
+
+        put("sys/bus/workqueue/devices/nvme-auth-wq/uevent", "");
+        assertThat(run("keep")).doesNotContain("DHHC");
+        assertThat(fabrics).hasContent(line);
+        assertThat(Files.getPosixFilePermissions(controllers))
+                .isEqualTo(PosixFilePermissions.fromString("rwx------"));
     }
 
     @Test

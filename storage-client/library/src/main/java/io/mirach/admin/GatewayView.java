@@ -14,6 +14,7 @@ import java.util.Optional;
  * @param volumes the volumes that it holds attached, by name
  * @param httpAddress {@code host:port} where it serves metrics, if it does and is up
  * @param nvmeUris where it serves NVMe/TCP
+ * @param canAuthenticateHosts whether its host orders can have secrets, which takes cluster level 5
  */
 public record GatewayView(
         String name,
@@ -24,7 +25,8 @@ public record GatewayView(
         List<String> volumes,
         List<EndedExport> ended,
         Optional<String> httpAddress,
-        List<String> nvmeUris) {
+        List<String> nvmeUris,
+        Boolean canAuthenticateHosts) {
     /** Whether a gateway still announces itself. */
     public enum State {
         UP,
@@ -41,6 +43,21 @@ public record GatewayView(
         // Nodes of before do not tell.
         httpAddress = Objects.requireNonNullElse(httpAddress, Optional.empty());
         nvmeUris = nvmeUris == null ? List.of() : List.copyOf(nvmeUris);
+        canAuthenticateHosts = Objects.requireNonNullElse(canAuthenticateHosts, false);
+    }
+
+    /** One that cannot authenticate hosts. */
+    public GatewayView(
+            String name,
+            String host,
+            List<String> nbdUris,
+            State state,
+            long lastSeenMs,
+            List<String> volumes,
+            List<EndedExport> ended,
+            Optional<String> httpAddress,
+            List<String> nvmeUris) {
+        this(name, host, nbdUris, state, lastSeenMs, volumes, ended, httpAddress, nvmeUris, false);
     }
 
     /** One that serves NBD alone. */
@@ -70,6 +87,15 @@ public record GatewayView(
 
     public GatewayView withoutEnded() {
         return new GatewayView(
-                name, host, nbdUris, state, lastSeenMs, volumes, List.of(), httpAddress, nvmeUris);
+                name,
+                host,
+                nbdUris,
+                state,
+                lastSeenMs,
+                volumes,
+                List.of(),
+                httpAddress,
+                nvmeUris,
+                canAuthenticateHosts);
     }
 }

@@ -15,6 +15,7 @@ import java.util.UUID;
  * @param namespace the host gets /dev/disk/by-id/nvme-uuid.NAMESPACE
  * @param addresses from which the host may connect in plain text
  * @param paths in the order in which they were asked for
+ * @param authenticated whether the host must prove a secret
  */
 public record HostOrderView(
         String volume,
@@ -23,7 +24,8 @@ public record HostOrderView(
         String subsystem,
         UUID namespace,
         List<String> addresses,
-        List<PathView> paths) {
+        List<PathView> paths,
+        Boolean authenticated) {
     /**
      * One gateway of the order.
      *
@@ -51,5 +53,18 @@ public record HostOrderView(
         Objects.requireNonNull(host, "host");
         addresses = List.copyOf(addresses);
         paths = List.copyOf(paths);
+        authenticated = Objects.requireNonNullElse(authenticated, false);
+    }
+
+    /** Without authentication. */
+    public HostOrderView(
+            String volume,
+            String host,
+            Attachment.Mode mode,
+            String subsystem,
+            UUID namespace,
+            List<String> addresses,
+            List<PathView> paths) {
+        this(volume, host, mode, subsystem, namespace, addresses, paths, false);
     }
 }

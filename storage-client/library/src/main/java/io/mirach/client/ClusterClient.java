@@ -11,6 +11,7 @@ import io.mirach.model.ClusterLevel;
 import io.mirach.model.Epoch;
 import io.mirach.model.Gateway;
 import io.mirach.model.HostOrder;
+import io.mirach.model.HostSecrets;
 import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotName;
 import io.mirach.model.StorageNode;
@@ -26,6 +27,7 @@ import io.mirach.protocol.cluster.AttachRequest;
 import io.mirach.protocol.cluster.DetachRequest;
 import io.mirach.protocol.cluster.EndedExport;
 import io.mirach.protocol.cluster.GatewayRun;
+import io.mirach.protocol.cluster.GetHostSecrets;
 import io.mirach.protocol.cluster.MapScope;
 import io.mirach.protocol.cluster.RegisterGateway;
 import io.mirach.protocol.cluster.RenewAttachments;
@@ -226,8 +228,18 @@ final class ClusterClient implements MirachClient {
                         config.gateway(),
                         config.host(),
                         config.ownerSecret(),
-                        place);
+                        place,
+                        ClusterLevel.TOLD);
         return granted(Opcode.TAKE_OVER, request).thenApply(session -> session);
+    }
+
+    @Override
+    public CompletableFuture<HostSecrets> secretsOf(HostOrder order) {
+        long version = order.secretsVersion().orElseThrow();
+        GetHostSecrets request =
+                new GetHostSecrets(order.volume(), order.subsystem(), version, config.gateway());
+        return meta(Opcode.GET_HOST_SECRETS, request, Duration.ofSeconds(5), Duration.ofSeconds(5))
+                .thenApply(reply -> JsonBody.decode(reply, HostSecrets.class));
     }
 
     private CompletableFuture<AttachedSession> granted(Opcode opcode, Object request) {

@@ -6,6 +6,7 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.Epoch;
 import io.mirach.model.Gateway;
 import io.mirach.model.HostOrder;
+import io.mirach.model.HostSecrets;
 import io.mirach.model.SnapshotName;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
@@ -116,6 +117,12 @@ public interface MirachClient extends AutoCloseable {
      * @param replaces the epoch that is held for that host, if one is
      */
     default CompletableFuture<AttachedVolume> takeOver(HostOrder order, Optional<Epoch> replaces) {
+        return CompletableFuture.failedFuture(
+                new MirachException(ErrorCode.UNSUPPORTED_VERSION, "this client serves no hosts"));
+    }
+
+    /** For a gateway of an order that has secrets. Fails with NOT_ATTACHED if they have changed. */
+    default CompletableFuture<HostSecrets> secretsOf(HostOrder order) {
         return CompletableFuture.failedFuture(
                 new MirachException(ErrorCode.UNSUPPORTED_VERSION, "this client serves no hosts"));
     }

@@ -59,6 +59,9 @@ public record ClusterLevel(int inForce, int required) {
     /** From this level on the metadata group keeps a history of events. */
     public static final int EVENTS = 5;
 
+    /** From here on, host orders can have secrets. */
+    public static final int HOST_SECRETS = 5;
+
     /** From this level on a volume's step is refused if a recovery precedes it in the log. */
     public static final int RECOVERY_GUARD = 5;
 

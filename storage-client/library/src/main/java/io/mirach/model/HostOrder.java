@@ -17,6 +17,8 @@ import java.util.regex.Pattern;
  * @param paths the first attaches while nobody holds the volume for this host
  * @param addresses from which the host may connect in plain text; empty for loopback only
  * @param tenant the project whose user gave the order; empty for an operator's
+ * @param secretsVersion present if the host must authenticate; changes with its {@link
+ *     HostSecrets}. From level 5 on.
  */
 public record HostOrder(
         VolumeId volume,
@@ -25,7 +27,8 @@ public record HostOrder(
         UUID subsystem,
         List<Path> paths,
         List<String> addresses,
-        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> tenant) {
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> tenant,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Long> secretsVersion) {
     public static final int MAX_PATHS = 2;
     public static final int MAX_ADDRESSES = 16;
 
@@ -51,6 +54,18 @@ public record HostOrder(
         checkHost(host);
         paths = List.copyOf(paths);
         addresses = List.copyOf(addresses);
+    }
+
+    /** Without authentication. */
+    public HostOrder(
+            VolumeId volume,
+            String host,
+            Attachment.Mode mode,
+            UUID subsystem,
+            List<Path> paths,
+            List<String> addresses,
+            Optional<String> tenant) {
+        this(volume, host, mode, subsystem, paths, addresses, tenant, Optional.empty());
     }
 
     /** Returns the NQN, or fails with an IllegalArgumentException. */
@@ -84,10 +99,24 @@ public record HostOrder(
 
     public HostOrder withoutPathAt(String gateway) {
         List<Path> left = paths.stream().filter(path -> !path.gateway().equals(gateway)).toList();
-        return new HostOrder(volume, host, mode, subsystem, left, addresses, tenant);
+        return new HostOrder(
+                volume, host, mode, subsystem, left, addresses, tenant, secretsVersion);
     }
 
     public HostOrder orderedBy(String project) {
-        return new HostOrder(volume, host, mode, subsystem, paths, addresses, Optional.of(project));
+        return new HostOrder(
+                volume,
+                host,
+                mode,
+                subsystem,
+                paths,
+                addresses,
+                Optional.of(project),
+                secretsVersion);
+    }
+
+    public HostOrder withSecrets(long version) {
+        return new HostOrder(
+                volume, host, mode, subsystem, paths, addresses, tenant, Optional.of(version));
     }
 }

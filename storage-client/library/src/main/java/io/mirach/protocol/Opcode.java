@@ -30,6 +30,8 @@ public enum Opcode {
     CERTIFY(39, Permission.RENEW),
     /** A gateway of a host order asks for that host's attachment. */
     TAKE_OVER(40, Permission.OFFER),
+    /** A gateway of a host order asks for that order's secrets. */
+    GET_HOST_SECRETS(41, Permission.OFFER),
 
     /** A node's heartbeat to the meta leader. */
     HEARTBEAT(48, Permission.REPLICATE),

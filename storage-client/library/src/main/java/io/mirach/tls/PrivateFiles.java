@@ -59,7 +59,7 @@ public final class PrivateFiles {
     }
 
     /** The same, but a file that is there stays: of two processes the first one wins. */
-    static void create(Path file, String content) throws IOException {
+    public static void create(Path file, String content) throws IOException {
         try {
             write(file, content, false);
         } catch (FileAlreadyExistsException lost) {

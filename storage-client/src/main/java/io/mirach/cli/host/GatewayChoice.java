@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /** A gateway, and the address by which this host reaches it. */
-record GatewayChoice(String gateway, NvmeAddress address) {
+record GatewayChoice(String gateway, NvmeAddress address, boolean canAuthenticate) {
     /**
      * @param names none for the gateway on this host, else the only one that serves NVMe/TCP
      */
@@ -100,7 +100,12 @@ record GatewayChoice(String gateway, NvmeAddress address) {
         boolean here = isHere(gateway);
         Optional<GatewayChoice> best =
                 gateway.nvmeUris().stream()
-                        .map(uri -> new GatewayChoice(gateway.name(), NvmeAddress.parse(uri)))
+                        .map(
+                                uri ->
+                                        new GatewayChoice(
+                                                gateway.name(),
+                                                NvmeAddress.parse(uri),
+                                                gateway.canAuthenticateHosts()))
                         .filter(choice -> here || choice.address().plain())
                         .min(
                                 Comparator.comparing((GatewayChoice c) -> c.address().plain())

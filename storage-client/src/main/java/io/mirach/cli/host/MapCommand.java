@@ -13,7 +13,9 @@ import io.mirach.cli.TimeSpan;
 import io.mirach.host.HostIdentity;
 import io.mirach.host.Machine;
 import io.mirach.host.NvmeHost;
+import io.mirach.host.StoredSecrets;
 import io.mirach.model.Attachment;
+import io.mirach.model.HostSecrets;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
 import io.mirach.protocol.MirachException;
@@ -57,6 +59,7 @@ final class MapCommand extends DiskCommand {
             String volume,
             String device,
             boolean persistent,
+            boolean authenticated,
             String host,
             String subsystem,
             UUID namespace,
@@ -108,6 +111,12 @@ final class MapCommand extends DiskCommand {
     boolean persistent;
 
     @Option(
+            names = "--no-authentication",
+            description =
+                    "Do not use DH-HMAC-CHAP, for a host that also boots a kernel without it.")
+    boolean noAuthentication;
+
+    @Option(
             names = "--timeout",
             paramLabel = "TIME",
             description =
@@ -146,7 +155,8 @@ final class MapCommand extends DiskCommand {
 
     private HostOrderRequest request(String host, List<String> at, List<String> from) {
         try {
-            return new HostOrderRequest(host, at, mode(), from, force);
+            return new HostOrderRequest(
+                    host, at, mode(), from, force, Optional.empty(), Optional.empty());
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), e.getMessage(), e);
         }
@@ -288,12 +298,21 @@ final class MapCommand extends DiskCommand {
         if (!kernel.subsystems(namespace).stream().allMatch(staying.orElse("")::equals)) {
             requireUnused(namespace, "the former disk of volume " + name);
         }
+        SecretChoice choice =
+                SecretChoice.of(
+                        kernel,
+                        before.filter(order -> staying.isPresent()),
+                        paths,
+                        noAuthentication,
+                        () -> StoredSecrets.of(machine, cluster, host));
         Optional<HostOrderView> made = Optional.empty();
         Mapped mapped;
         try {
-            HostOrderView order = new HostClient(client).order(volume.name(), request, limit());
+            HostOrderView order =
+                    new HostClient(client).order(volume.name(), choice.addTo(request), limit());
             made = Optional.of(order);
-            mapped = connect(host, order, paths, cluster);
+            choice.warn(paths, progress());
+            mapped = connect(host, order, paths, cluster, choice.secrets());
         } catch (MirachException failure) {
             boolean refused =
                     made.isEmpty() && failure.code().handling() == ErrorCode.Handling.FAIL;
@@ -355,7 +374,11 @@ final class MapCommand extends DiskCommand {
     }
 
     private Mapped connect(
-            HostIdentity host, HostOrderView order, List<GatewayChoice> paths, UUID cluster)
+            HostIdentity host,
+            HostOrderView order,
+            List<GatewayChoice> paths,
+            UUID cluster,
+            Optional<HostSecrets> secrets)
             throws InterruptedException {
         String subsystem = order.subsystem();
         UUID namespace = order.namespace();
@@ -370,7 +393,7 @@ final class MapCommand extends DiskCommand {
             disconnectOthers(subsystem, paths);
         }
         List<MappedPath> tried =
-                paths.stream().map(path -> connect(host, subsystem, path)).toList();
+                paths.stream().map(path -> connect(host, subsystem, path, secrets)).toList();
         List<String> failures =
                 tried.stream()
                         .filter(path -> path.failure().isPresent())
@@ -394,23 +417,30 @@ final class MapCommand extends DiskCommand {
                 cluster,
                 name,
                 namespace,
-                paths.stream().map(p -> NvmeHost.options(host, subsystem, p.address())).toList(),
+                paths.stream()
+                        .map(p -> NvmeHost.options(host, subsystem, p.address(), secrets))
+                        .toList(),
                 persistent);
         disconnectOthers(subsystem, paths);
         return new Mapped(
                 name,
                 device,
                 kept.isPersistent(namespace),
+                order.authenticated(),
                 host.nqn(),
                 subsystem,
                 namespace,
                 tried);
     }
 
-    private MappedPath connect(HostIdentity host, String subsystem, GatewayChoice path) {
+    private MappedPath connect(
+            HostIdentity host,
+            String subsystem,
+            GatewayChoice path,
+            Optional<HostSecrets> secrets) {
         Optional<String> failure = Optional.empty();
         try {
-            kernel.connect(host, subsystem, path.address());
+            kernel.connect(host, subsystem, path.address(), secrets);
             if (kernel.controller(subsystem, path.address()).filter(c -> c.live()).isEmpty()) {
                 failure = Optional.of(path.address() + ": the kernel is trying to reconnect");
             }

@@ -165,6 +165,9 @@ final class VolumeShowCommand extends ReadCommand<VolumeShowCommand.Shown> {
                         + ")");
         out.println("  subsystem       " + order.subsystem());
         out.println("  disk            /dev/disk/by-id/nvme-uuid." + order.namespace());
+        if (order.authenticated()) {
+            out.println("  authentication  DH-HMAC-CHAP");
+        }
         for (HostOrderView.PathView path : order.paths()) {
             out.println(
                     "  path            gateway "

@@ -26,7 +26,9 @@ import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeLabels;
 import io.mirach.protocol.Json;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -78,7 +80,8 @@ class MapCommandsTest extends CliOnFakeServer {
                 List.of(),
                 List.of(),
                 Optional.empty(),
-                List.of(uris));
+                List.of(uris),
+                true);
     }
 
     private static HostOrderView order(String subsystem, boolean connected, String... gateways) {
@@ -413,5 +416,52 @@ class MapCommandsTest extends CliOnFakeServer {
         cluster().on(VOLUME, successor).on("GET /v1/hosts", List.of());
         String said = run("unmap", "db").out();
         assertThat(machine.all("subsysnqn")).as(said).isEmpty();
+    }
+
+    private void giveKernelAuthentication() {
+        machine.put("/sys/bus/workqueue/devices/nvme-auth-wq/uevent", "");
+        machine.put("/sys/class/nvme-fabrics/ctl/uevent", "");
+    }
+
+    @Test
+    void secretsReachTheOrderTheKernelAndTheNextBootOnly() throws IOException {
+        giveKernelAuthentication();
+        mapped("--persistent");
+        String options =
+                ",dhchap_secret=%s,dhchap_ctrl_secret=%s"
+                        .formatted(
+                                sent().get("secret").asText(),
+                                sent().get("controllerSecret").asText());
+        assertThat(machine.file(KEPT)).content().contains(options);
+        assertThat(Files.getPosixFilePermissions(machine.file("/sys/class/nvme-fabrics/ctl")))
+                .isEqualTo(PosixFilePermissions.fromString("rwx------"));
+
+        HostOrderView order =
+                new HostOrderView(
+                        "db",
+                        HOST,
+                        Attachment.Mode.READ_WRITE,
+                        "nqn.a",
+                        NAMESPACE,
+                        List.of(),
+                        List.of(),
+                        true);
+        cluster(FAR, NEAR).on(VOLUME, volume(order)).on(ORDER, order);
+        CliRun again = run("map", "db", "-g", "near", "-g", "far", "-o", "json");
+        assertThat(again.out() + again.err())
+                .contains("not encrypted")
+                .doesNotContain("DHHC", "not authenticated");
+        assertThat(machine.connected).hasSize(2).allMatch(line -> line.endsWith(options));
+        assertThat(run("map", "db", "--curl").out()).contains("curl").doesNotContain("DHHC");
+    }
+
+    @Test
+    void aConnectedDiskGetsNoSecret() throws IOException {
+        free("nqn.a");
+        assertThat(run("map", "db").err()).contains("not authenticated: this kernel lacks");
+        giveKernelAuthentication();
+        ordered("near");
+        assertThat(run("map", "db").err()).contains("until it is unmapped");
+        assertThat(sent().has("secret")).isFalse();
     }
 }

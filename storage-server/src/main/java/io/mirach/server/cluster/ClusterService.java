@@ -19,6 +19,7 @@ import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.AttachReply;
 import io.mirach.protocol.cluster.AttachRequest;
 import io.mirach.protocol.cluster.DetachRequest;
+import io.mirach.protocol.cluster.GetHostSecrets;
 import io.mirach.protocol.cluster.GetMap;
 import io.mirach.protocol.cluster.MapUpdate;
 import io.mirach.protocol.cluster.RegisterGateway;
@@ -124,7 +125,12 @@ public final class ClusterService {
                 WaitingReply.ofJson(
                         AttachRequest.class,
                         (caller, request, reply) -> attach(caller, request, refusals, reply)));
-        Takeovers takeovers = new Takeovers(map, meta, resumptions, clock);
+        Takeovers takeovers = new Takeovers(map, meta, resumptions, upgrade, clock);
+        handlers.put(
+                Opcode.GET_HOST_SECRETS,
+                RequestHandler.ofJson(
+                        GetHostSecrets.class,
+                        (caller, request) -> takeovers.secrets(caller, request, refusals)));
         handlers.put(
                 Opcode.TAKE_OVER,
                 WaitingReply.ofJson(

@@ -1,21 +1,32 @@
 package io.mirach.server.cluster;
 
 import io.mirach.model.Attachment;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Epoch;
+import io.mirach.model.HostSecrets;
 import io.mirach.model.trust.Caller;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.AttachReply;
+import io.mirach.protocol.cluster.GetHostSecrets;
 import io.mirach.protocol.cluster.TakeOver;
 import io.mirach.server.cluster.map.ClusterMap;
 import io.mirach.server.metadata.HostCommand;
+import io.mirach.server.metadata.MetaState;
 import io.mirach.server.transport.WaitingReply;
 import io.mirach.tls.Authenticator;
 import java.time.Clock;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 
-/** Answers {@link TakeOver} on the meta leader. The order is the gateway's right. Never blocks. */
-record Takeovers(ClusterMap map, MetaGroup meta, Resumptions resumptions, Clock clock) {
+/**
+ * Answers {@link TakeOver} and {@link GetHostSecrets} on the meta leader. The order is the
+ * gateway's right. Never blocks.
+ */
+record Takeovers(
+        ClusterMap map, MetaGroup meta, Resumptions resumptions, Upgrade upgrade, Clock clock) {
     CompletableFuture<AttachReply> answer(
             Caller caller, TakeOver request, Authenticator.Refusals refusals, WaitingReply reply) {
         new AttachRights(caller, Opcode.TAKE_OVER, refusals).requireHolder(request.gateway());
@@ -36,7 +47,34 @@ record Takeovers(ClusterMap map, MetaGroup meta, Resumptions resumptions, Clock 
                                                 reply));
     }
 
+    CompletableFuture<HostSecrets> secrets(
+            Caller caller, GetHostSecrets request, Authenticator.Refusals refusals) {
+        new AttachRights(caller, Opcode.GET_HOST_SECRETS, refusals)
+                .requireHolder(request.gateway());
+        return meta.ready().thenApply(ready -> secretsIn(meta.state(), request));
+    }
+
+    private static HostSecrets secretsIn(MetaState state, GetHostSecrets request) {
+        return state.image()
+                .orElseThrow()
+                .accessTo(request.volume())
+                .hostsAt(request.gateway())
+                .filter(order -> order.subsystem().equals(request.subsystem()))
+                .filter(order -> order.secretsVersion().equals(Optional.of(request.version())))
+                .findFirst()
+                .map(order -> state.hostSecrets().get(order.subsystem()))
+                .orElseThrow(
+                        () ->
+                                new MirachException(
+                                        ErrorCode.NOT_ATTACHED,
+                                        "this gateway has no such host order"));
+    }
+
     private HostCommand command(TakeOver request) {
+        // A gateway of level 4 would serve the host without asking for its secret.
+        upgrade.admit(
+                request.gateway(),
+                OptionalInt.of(request.level().orElse(ClusterLevel.HOST_ORDERS)));
         // The log accepts only this epoch as the one replaced, so the check still holds there.
         Optional<Attachment> own =
                 request.replaces()

@@ -6,14 +6,18 @@ import io.mirach.model.Epoch;
 import io.mirach.model.Export;
 import io.mirach.model.Gateway;
 import io.mirach.model.HostOrder;
+import io.mirach.model.HostSecrets;
 import io.mirach.model.NvmeAddress;
 import io.mirach.model.ShellWord;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
+import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
 
@@ -26,7 +30,11 @@ final class HostChanges {
 
     private HostChanges() {}
 
-    static MetaTransition order(MetaState state, ClusterImage image, HostCommand.Order command) {
+    static MetaTransition order(
+            MetaState state,
+            ClusterImage image,
+            HostCommand.Order command,
+            Optional<HostSecrets> secrets) {
         Volume volume = image.volumes().get(command.volume());
         if (volume == null || !volume.exists()) {
             return VolumeChanges.noSuchVolume(state, command.volume());
@@ -80,7 +88,45 @@ final class HostChanges {
                     "volume " + volume.name() + " has " + MAX_HOSTS + " hosts already",
                     "mirach attachment ls");
         }
-        return changed(state, image, after);
+        return secrets.isPresent()
+                ? withSecrets(state, image, after, command.host(), secrets.get())
+                : changed(state, image, after);
+    }
+
+    private static MetaTransition withSecrets(
+            MetaState state,
+            ClusterImage image,
+            VolumeAccess access,
+            String host,
+            HostSecrets secrets) {
+        HostOrder order = access.orderOf(host).orElseThrow();
+        if (secrets.equals(state.hostSecrets().get(order.subsystem()))) {
+            return changed(state, image, access);
+        }
+        // The fence stops former connections even at a gateway that does not hear of this change.
+        return changed(
+                state.withHostSecrets(state.hostSecrets().plus(order.subsystem(), secrets)),
+                image,
+                access.withHost(order.withSecrets(state.counters().nextAdmission()))
+                        .releasing(held -> held.isFor(host), ""));
+    }
+
+    /** Secrets end with their order, whichever command has ended that. */
+    static MetaTransition withoutUnusedSecrets(ClusterImage before, MetaTransition done) {
+        MetaState next = done.next();
+        if (next.hostSecrets().isEmpty()) {
+            return done;
+        }
+        ClusterImage after = next.image().orElseThrow();
+        Set<UUID> ended = new HashSet<>();
+        for (VolumeId volume : after.volumesChangedSince(before)) {
+            before.accessTo(volume).hosts().forEach(order -> ended.add(order.subsystem()));
+            after.accessTo(volume).hosts().forEach(order -> ended.remove(order.subsystem()));
+        }
+        return ended.isEmpty()
+                ? done
+                : new MetaTransition(
+                        next.withHostSecrets(next.hostSecrets().minusAll(ended)), done.reply());
     }
 
     private static Optional<MetaTransition> refusalOfGateways(
@@ -143,7 +189,8 @@ final class HostChanges {
                 previous.map(HostOrder::subsystem).orElse(fresh),
                 paths,
                 command.addresses(),
-                previous.flatMap(HostOrder::tenant));
+                previous.flatMap(HostOrder::tenant),
+                previous.flatMap(HostOrder::secretsVersion));
     }
 
     static MetaTransition withdraw(

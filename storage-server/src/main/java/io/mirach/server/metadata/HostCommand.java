@@ -5,6 +5,7 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.Epoch;
 import io.mirach.model.HostOrder;
+import io.mirach.model.HostSecrets;
 import io.mirach.model.VolumeId;
 import java.util.List;
 import java.util.Optional;
@@ -40,7 +41,29 @@ public sealed interface HostCommand extends MetaCommand {
 
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
-            return Revisions.raised(state, volume, HostChanges.order(state, image, this));
+            return Revisions.raised(
+                    state, volume, HostChanges.order(state, image, this, Optional.empty()));
+        }
+    }
+
+    /** An order whose host must authenticate. The secrets replace any that it had. */
+    record OrderWithSecrets(Order order, HostSecrets secrets) implements HostCommand {
+        @Override
+        public int level() {
+            return ClusterLevel.HOST_SECRETS;
+        }
+
+        @Override
+        public MetaTransition apply(MetaState state, ClusterImage image) {
+            return Revisions.raised(
+                    state,
+                    order.volume(),
+                    HostChanges.order(state, image, order, Optional.of(secrets)));
+        }
+
+        @Override
+        public String described() {
+            return order.described() + " with secrets";
         }
     }
 

@@ -94,6 +94,9 @@ import io.mirach.model.ClusterImage;
             name = "set-export-keeping-mode"),
     @JsonSubTypes.Type(value = AccessCommand.RemoveExport.class, name = "remove-export"),
     @JsonSubTypes.Type(value = HostCommand.Order.class, name = "order-host"),
+    @JsonSubTypes.Type(
+            value = HostCommand.OrderWithSecrets.class,
+            name = "order-host-with-secrets"),
     @JsonSubTypes.Type(value = HostCommand.Withdraw.class, name = "withdraw-host"),
     @JsonSubTypes.Type(value = HostCommand.TakeOver.class, name = "take-over"),
     @JsonSubTypes.Type(value = NodeCommand.AddGateway.class, name = "add-gateway"),

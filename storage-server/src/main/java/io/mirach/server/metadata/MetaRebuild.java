@@ -67,6 +67,7 @@ public record MetaRebuild(
                                         Math.max(floor, drawn.nextLayer()),
                                         Math.max(floor, drawn.nextEpoch()),
                                         admission + 1))
+                        .withHostSecrets(MetaState.EMPTY.hostSecrets())
                         .with(
                                 new ClusterLevel(
                                         Math.max(LEVEL, old.level().inForce()),

@@ -10,6 +10,7 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.Gateway;
 import io.mirach.model.GroupTable;
+import io.mirach.model.HostSecrets;
 import io.mirach.model.Layout;
 import io.mirach.model.NodeTable;
 import io.mirach.model.PlacementGroup;
@@ -57,7 +58,7 @@ import org.pcollections.TreePMap;
  * receipt/KEY          from level 1 on
  * snapshot/VOLUME-ID/ID from level 2 on; below it, they are a part of their volume
  * recovery  finding/VOLUME-ID  after a recovery of the meta group
- * event/NUMBER  event-state/KEY  from level 5 on
+ * event/NUMBER  event-state/KEY  host-secrets/SUBSYSTEM  from level 5 on
  * </pre>
  *
  * Values are JSON. {@link SecurityRecords} and {@link BackupRecords} have further ones.
@@ -72,6 +73,7 @@ final class MetaRecords {
     private static final String FINDING = "finding";
     private static final String EVENT = "event";
     private static final String EVENT_STATE = "event-state";
+    private static final String HOST_SECRETS = "host-secrets";
 
     /** The record under {@code state}. */
     private record Head(
@@ -142,6 +144,7 @@ final class MetaRecords {
         new Changes(puts, deletes).between(EVENT, from.events().events(), to.events().events());
         new Changes(puts, deletes)
                 .between(EVENT_STATE, from.events().states(), to.events().states());
+        new Changes(puts, deletes).between(HOST_SECRETS, from.hostSecrets(), to.hostSecrets());
         SecurityRecords.between(from, to, new Changes(puts, deletes));
         BackupRecords.between(from.backups(), to.backups(), new Changes(puts, deletes));
         if (to.image().isPresent()) {
@@ -294,6 +297,7 @@ final class MetaRecords {
         private final Map<String, String> findings = new HashMap<>();
         private final Map<Long, ClusterEvent> events = new HashMap<>();
         private final Map<String, EventLog.State> eventStates = new HashMap<>();
+        private final Map<UUID, HostSecrets> hostSecrets = new HashMap<>();
         private final SecurityRecords security = new SecurityRecords();
         private Backups backups = Backups.NONE;
 
@@ -318,6 +322,8 @@ final class MetaRecords {
                         eventStates.put(
                                 key.substring(EVENT_STATE.length() + 1),
                                 read(value, EventLog.State.class));
+                case HOST_SECRETS ->
+                        hostSecrets.put(UUID.fromString(parts[1]), read(value, HostSecrets.class));
                 case "node" -> {
                     StorageNode node = read(value, StorageNode.class);
                     nodes.put(node.name(), node);
@@ -404,7 +410,8 @@ final class MetaRecords {
                     Optional.ofNullable(heads.get(RECOVERY))
                             .map(value -> read(value, MetaRecovery.class).with(findings)),
                     backups,
-                    new EventLog(TreePMap.from(events), TreePMap.from(eventStates)));
+                    new EventLog(TreePMap.from(events), TreePMap.from(eventStates)),
+                    TreePMap.from(hostSecrets));
         }
     }
 

@@ -2,6 +2,7 @@ package io.mirach.server.metadata;
 
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
+import io.mirach.model.HostSecrets;
 import io.mirach.model.trust.AuditEvent;
 import io.mirach.model.trust.Role;
 import io.mirach.server.metadata.audit.AuditEvents;
@@ -15,6 +16,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.UUID;
+import org.pcollections.PMap;
+import org.pcollections.TreePMap;
 
 /**
  * All that the meta group replicates. Immutable.
@@ -25,6 +29,7 @@ import java.util.Optional;
  * @param receipts by idempotency key; beside the map, too. Not copied: nobody changes it
  * @param security empty while the cluster is open to everybody
  * @param recovery empty unless the meta group was recovered
+ * @param hostSecrets by the subsystem of their host order; beside the map, which clients receive
  */
 public record MetaState(
         Optional<ClusterImage> image,
@@ -35,7 +40,8 @@ public record MetaState(
         AuditLog audit,
         Optional<MetaRecovery> recovery,
         Backups backups,
-        EventLog events) {
+        EventLog events,
+        PMap<UUID, HostSecrets> hostSecrets) {
     /**
      * Ids are drawn from here and never used again.
      *
@@ -72,7 +78,8 @@ public record MetaState(
                     AuditLog.EMPTY,
                     Optional.empty(),
                     Backups.NONE,
-                    EventLog.EMPTY);
+                    EventLog.EMPTY,
+                    TreePMap.empty());
 
     public MetaState {
         Objects.requireNonNull(image, "image");
@@ -90,12 +97,22 @@ public record MetaState(
                 audit,
                 Optional.of(next),
                 backups,
-                events);
+                events,
+                hostSecrets);
     }
 
     MetaState with(Backups next) {
         return new MetaState(
-                image, counters, level, receipts, security, audit, recovery, next, events);
+                image,
+                counters,
+                level,
+                receipts,
+                security,
+                audit,
+                recovery,
+                next,
+                events,
+                hostSecrets);
     }
 
     MetaState with(Security next) {
@@ -108,17 +125,41 @@ public record MetaState(
                 audit,
                 recovery,
                 backups,
-                events);
+                events,
+                hostSecrets);
     }
 
     MetaState with(AuditLog next) {
         return new MetaState(
-                image, counters, level, receipts, security, next, recovery, backups, events);
+                image,
+                counters,
+                level,
+                receipts,
+                security,
+                next,
+                recovery,
+                backups,
+                events,
+                hostSecrets);
     }
 
     MetaState with(EventLog next) {
         return new MetaState(
-                image, counters, level, receipts, security, audit, recovery, backups, next);
+                image,
+                counters,
+                level,
+                receipts,
+                security,
+                audit,
+                recovery,
+                backups,
+                next,
+                hostSecrets);
+    }
+
+    MetaState withHostSecrets(PMap<UUID, HostSecrets> next) {
+        return new MetaState(
+                image, counters, level, receipts, security, audit, recovery, backups, events, next);
     }
 
     MetaState audited(List<AuditEvent> events, int kept) {
@@ -140,17 +181,36 @@ public record MetaState(
                 audit,
                 recovery,
                 backups,
-                events);
+                events,
+                hostSecrets);
     }
 
     MetaState with(ClusterLevel next) {
         return new MetaState(
-                image, counters, next, receipts, security, audit, recovery, backups, events);
+                image,
+                counters,
+                next,
+                receipts,
+                security,
+                audit,
+                recovery,
+                backups,
+                events,
+                hostSecrets);
     }
 
     MetaState with(Map<String, Receipt> next) {
         return new MetaState(
-                image, counters, level, next, security, audit, recovery, backups, events);
+                image,
+                counters,
+                level,
+                next,
+                security,
+                audit,
+                recovery,
+                backups,
+                events,
+                hostSecrets);
     }
 
     MetaState withoutReceipt(Receipt.Kind kind, long id) {

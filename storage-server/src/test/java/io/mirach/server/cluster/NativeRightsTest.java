@@ -8,8 +8,11 @@ import io.mirach.client.transport.EventLoops;
 import io.mirach.client.transport.NodeConnections;
 import io.mirach.client.transport.TransportConfig;
 import io.mirach.model.Attachment;
+import io.mirach.model.ChapSecret;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.Epoch;
+import io.mirach.model.HostOrder;
+import io.mirach.model.HostSecrets;
 import io.mirach.model.VolumeId;
 import io.mirach.model.trust.Caller;
 import io.mirach.model.trust.Grant;
@@ -21,6 +24,7 @@ import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.AttachRequest;
 import io.mirach.protocol.cluster.DetachRequest;
+import io.mirach.protocol.cluster.GetHostSecrets;
 import io.mirach.protocol.cluster.GetMap;
 import io.mirach.protocol.cluster.TakeOver;
 import io.mirach.server.cluster.map.ClusterMap;
@@ -28,9 +32,11 @@ import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.AllOf;
 import io.mirach.server.metadata.CheckedOrder;
 import io.mirach.server.metadata.DirectMetaLog;
+import io.mirach.server.metadata.HostCommand;
 import io.mirach.server.metadata.MetaCommand;
 import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.MetaState;
+import io.mirach.server.metadata.NodeCommand;
 import io.mirach.server.metadata.TrustCommand;
 import io.mirach.server.metadata.VolumeCommand;
 import io.mirach.server.transport.RequestHandler;
@@ -43,8 +49,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -136,9 +144,47 @@ class NativeRightsTest {
         assertThat(log.logged).isEmpty();
     }
 
+    @Test
+    void onlyTheGatewaysOfAnOrderGetItsSecrets() {
+        log.log(new NodeCommand.AddGateway(MetaFixtures.nvmeGateway("other"))).orThrow();
+        HostCommand plain =
+                MetaFixtures.orderHost(VM, "nqn.host", Attachment.Mode.READ_WRITE, false, "other");
+        log.log(
+                        new HostCommand.OrderWithSecrets(
+                                (HostCommand.Order) plain,
+                                new HostSecrets(ChapSecret.random(), Optional.empty())))
+                .orThrow();
+        HostOrder order = map.image().accessTo(VM).hosts().get(0);
+        Function<String, GetHostSecrets> as =
+                name ->
+                        new GetHostSecrets(
+                                VM, order.subsystem(), order.secretsVersion().orElseThrow(), name);
+        Caller other = new Caller(Role.GATEWAY, "other", List.of(), "its key", "");
+
+        assertThat(ask(other, Opcode.GET_HOST_SECRETS, as.apply("other"))).isEqualTo(ErrorCode.OK);
+        assertThat(ask(GATEWAY, Opcode.GET_HOST_SECRETS, as.apply("other")))
+                .isEqualTo(ErrorCode.FORBIDDEN);
+        assertThat(ask(GATEWAY, Opcode.GET_HOST_SECRETS, as.apply("hv")))
+                .isEqualTo(ErrorCode.NOT_ATTACHED);
+    }
+
+    @Test
+    void aGatewayThatKnowsNoSecretsTakesNothingOverAtTheirLevel() {
+        meta.reached(MetaFixtures.secured(ClusterLevel.HOST_SECRETS, false), 0);
+        assertThat(ask(GATEWAY, Opcode.TAKE_OVER, takeOverAs("hv"))).isEqualTo(ErrorCode.CONFLICT);
+        assertThat(log.logged).isEmpty();
+    }
+
     private static TakeOver takeOverAs(String gateway) {
         return new TakeOver(
-                VM, new UUID(1, 2), Optional.empty(), gateway, "host", "secret", Optional.empty());
+                VM,
+                new UUID(1, 2),
+                Optional.empty(),
+                gateway,
+                "host",
+                "secret",
+                Optional.empty(),
+                OptionalInt.empty());
     }
 
     private static AttachRequest attachAs(String holder) {

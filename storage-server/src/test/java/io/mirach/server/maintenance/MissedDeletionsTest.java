@@ -161,7 +161,8 @@ class MissedDeletionsTest {
                         state.audit(),
                         Optional.of(new MetaRecovery("node", 1, false, Optional.empty(), Map.of())),
                         state.backups(),
-                        state.events());
+                        state.events(),
+                        MetaState.EMPTY.hostSecrets());
         tend();
         assertThat(orders).isEmpty();
     }

@@ -7,11 +7,13 @@ import static io.mirach.server.metadata.Tenancy.ROOT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.Attachment;
+import io.mirach.model.ChapSecret;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.Epoch;
 import io.mirach.model.Export;
 import io.mirach.model.Gateway;
 import io.mirach.model.HostOrder;
+import io.mirach.model.HostSecrets;
 import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
@@ -222,5 +224,35 @@ class HostChangesTest {
                 .doesNotContain("hosts", "nqn", "nvme");
         assertThat(new NodeCommand.AddGateway(MetaFixtures.nvmeGateway("a")).level())
                 .isEqualTo(ClusterLevel.HOST_ORDERS);
+    }
+
+    private static MetaCommand orderWith(HostSecrets secrets) {
+        return new HostCommand.OrderWithSecrets(
+                (HostCommand.Order) order(ONE, READ_WRITE, "a"), secrets);
+    }
+
+    @Test
+    void secretsStayBesideTheMapAndLastAsLongAsTheirOrder() {
+        HostSecrets secrets =
+                new HostSecrets(ChapSecret.random(), Optional.of(ChapSecret.random()));
+        succeed(order(ONE, READ_WRITE, "a"));
+        succeed(takeOver(ONE, "a"));
+        succeed(orderWith(secrets));
+        assertThat(access().heldFor(ONE)).as("fenced by the new secret").isEmpty();
+        succeed(takeOver(ONE, "a"));
+        VolumeAccess secured = access();
+
+        succeed(orderWith(secrets), order(ONE, READ_WRITE, "a"));
+        assertThat(access()).isEqualTo(secured);
+        assertThat(cluster.state.hostSecrets().values()).containsExactly(secrets);
+        assertThat(
+                        List.of(
+                                Json.mapper().valueToTree(cluster.image()).toString(),
+                                orderWith(secrets).described(),
+                                orderWith(secrets).toString()))
+                .noneMatch(text -> text.contains("DHHC"));
+
+        succeed(MetaFixtures.orderHost(VM, TWO, READ_WRITE, true, "b"));
+        assertThat(cluster.state.hostSecrets()).isEmpty();
     }
 }

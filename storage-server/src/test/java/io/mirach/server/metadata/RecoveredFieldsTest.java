@@ -5,6 +5,7 @@ import static io.mirach.server.metadata.FilledRecords.NAME;
 import static io.mirach.server.metadata.FilledRecords.NUMBER;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mirach.model.ChapSecret;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.LayerId;
 import io.mirach.model.Origin;
@@ -42,7 +43,7 @@ class RecoveredFieldsTest {
             """
         versions rise: ClusterImage.version ReplicaSet.version Counters.nextAdmission Lifecycle.revisedIn
         volumes are reopened: Volume.state VolumeAccess.admissionVersion VolumeAccess.admitted
-        clients are fenced: Attachment.state Attachment.revokedBecause VolumeAccess.hosts VolumeAccess.migration VolumeAccess.exports
+        clients are fenced: Attachment.state Attachment.revokedBecause VolumeAccess.hosts VolumeAccess.migration VolumeAccess.exports MetaState.hostSecrets
         snapshots may have lost writes: Snapshot.digest Snapshot.digestConfirmed Chain.base Schedule.run
         followers are checked again: Follower.claim Content.checked Content.base Member.coming
         """;
@@ -76,6 +77,8 @@ class RecoveredFieldsTest {
         given.put("Volume.sealing", Optional.empty());
         given.put("Trashed.untilMs", 2 * NUMBER);
         given.put("HostOrder.host", "nqn.2026-01.org.example:host");
+        given.put("HostSecrets.host", ChapSecret.random());
+        given.put("HostSecrets.controller", Optional.of(ChapSecret.random()));
         given.put("Audience.owner", Optional.of("qemu"));
         given.put("Pool.replicas", 5);
         given.put("Gateway.nvmeUris", List.of("nvme://127.0.0.1:4420"));

@@ -162,7 +162,8 @@ public final class MapCosts {
                 AuditLog.EMPTY,
                 Optional.empty(),
                 Backups.NONE,
-                EventLog.EMPTY);
+                EventLog.EMPTY,
+                MetaState.EMPTY.hostSecrets());
     }
 
     private void measure() throws Exception {

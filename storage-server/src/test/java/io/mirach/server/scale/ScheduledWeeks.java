@@ -140,6 +140,7 @@ public final class ScheduledWeeks {
                 AuditLog.EMPTY,
                 Optional.empty(),
                 Backups.NONE,
-                EventLog.EMPTY);
+                EventLog.EMPTY,
+                MetaState.EMPTY.hostSecrets());
     }
 }

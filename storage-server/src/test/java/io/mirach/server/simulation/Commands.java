@@ -36,6 +36,7 @@ final class Commands {
                     stock-taken recovery-checked secure checked-order refused add-token renew-token
                     revoke-access set-project-limits enrol-gateway add-gateway remove-gateway
                     evict-gateway order-host withdraw-host record-events unless-recovered
+                    order-host-with-secrets
                     """);
 
     /** They need HTTP, keys, a gateway process, a backup store or an older level. */

@@ -40,6 +40,8 @@ final class Driver {
     static final String PROJECT = "csi";
     private static final String GATEWAY = "csi-gateway";
     private static final String HOST = "nqn.2014-08.org.example:worker";
+    private static final String SECRET =
+            "DHHC-1:00:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAACtVQoZ:";
 
     private final SimulatedCluster cluster;
     private final World world;
@@ -213,7 +215,9 @@ final class Driver {
                                 List.of(GATEWAY),
                                 Attachment.Mode.READ_WRITE,
                                 List.of(),
-                                false),
+                                false,
+                                Optional.of(SECRET).filter(any -> volume.hashCode() % 2 == 0),
+                                Optional.empty()),
                         publishedAt,
                         Duration.ZERO,
                         Optional.empty());

@@ -93,7 +93,14 @@ record Publications(Cluster cluster, Turns turns, Patience patience) {
         return new HostClient(client)
                 .order(
                         seen,
-                        new HostOrderRequest(host, List.of(node.gateway()), mode, List.of(), false),
+                        new HostOrderRequest(
+                                host,
+                                List.of(node.gateway()),
+                                mode,
+                                List.of(),
+                                false,
+                                Optional.empty(),
+                                Optional.empty()),
                         ATTACH_TIME);
     }
 

@@ -5,6 +5,7 @@ import io.mirach.model.Printable;
 import io.mirach.model.VolumeId;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.UUID;
 
 /**
@@ -17,6 +18,7 @@ import java.util.UUID;
  * @param host the gateway's own host name, for people
  * @param ownerSecret as in {@link AttachRequest}
  * @param place see {@link GatewayRun#place}
+ * @param level of the gateway's release; those of level 4 do not tell
  */
 public record TakeOver(
         VolumeId volume,
@@ -25,7 +27,8 @@ public record TakeOver(
         String gateway,
         String host,
         String ownerSecret,
-        Optional<String> place) {
+        Optional<String> place,
+        OptionalInt level) {
     public TakeOver {
         Objects.requireNonNull(volume, "volume");
         Objects.requireNonNull(subsystem, "subsystem");

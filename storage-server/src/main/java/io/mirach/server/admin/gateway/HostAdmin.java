@@ -6,6 +6,7 @@ import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.ClusterLevel;
 import io.mirach.model.HostOrder;
+import io.mirach.model.HostSecrets;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
@@ -98,8 +99,7 @@ public record HostAdmin(
                 request.gateways().isEmpty()
                         ? List.of(onlyGateway(image, volume))
                         : request.gateways();
-        return new AboutVolume(
-                volume.id(),
+        HostCommand.Order order =
                 new HostCommand.Order(
                         volume.id(),
                         request.host(),
@@ -108,8 +108,14 @@ public record HostAdmin(
                         request.addresses(),
                         Scheduler.randomId(),
                         request.force(),
-                        service.expired(volume.id())),
-                revision);
+                        service.expired(volume.id()));
+        if (request.secret().isEmpty()) {
+            return new AboutVolume(volume.id(), order, revision);
+        }
+        leader.requireLevel(ClusterLevel.HOST_SECRETS, "a host's secret");
+        HostSecrets secrets = HostSecrets.parse(request.secret().get(), request.controllerSecret());
+        return new AboutVolume(
+                volume.id(), new HostCommand.OrderWithSecrets(order, secrets), revision);
     }
 
     private String onlyGateway(ClusterImage image, Volume volume) {

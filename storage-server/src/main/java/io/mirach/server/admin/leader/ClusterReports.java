@@ -436,7 +436,8 @@ public final class ClusterReports {
                 held,
                 seen.endedExports(gateway.name()),
                 seen.gatewayHttpAddress(gateway.name()),
-                gateway.nvmeUris());
+                gateway.nvmeUris(),
+                level >= ClusterLevel.HOST_SECRETS);
     }
 
     public NodeObservations observations() {

@@ -24,7 +24,8 @@ record HostReports(ClusterImage image, GatewayRuns runs) {
                 order.subsystemNqn(),
                 HostOrder.namespace(image.clusterId(), order.volume()),
                 order.addresses(),
-                order.gateways().stream().map(gateway -> path(order, gateway)).toList());
+                order.gateways().stream().map(gateway -> path(order, gateway)).toList(),
+                order.secretsVersion().isPresent());
     }
 
     private HostOrderView.PathView path(HostOrder order, String name) {

@@ -110,7 +110,9 @@ public final class HostDisk {
         List<String> gateways = named.stream().map(path -> path.gateway().name()).toList();
         List<String> addresses =
                 named.get(0).isPlain() ? List.of(cluster.network().ownAddress()) : List.of();
-        HostOrderRequest request = new HostOrderRequest(HOST, gateways, mode, addresses, false);
+        HostOrderRequest request =
+                new HostOrderRequest(
+                        HOST, gateways, mode, addresses, false, Optional.empty(), Optional.empty());
         order = Optional.of(hosts.order(VOLUME, request, Duration.ZERO));
     }
 

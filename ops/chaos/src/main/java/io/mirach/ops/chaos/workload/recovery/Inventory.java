@@ -227,7 +227,9 @@ public final class Inventory implements AutoCloseable {
                         List.of(backups.gateway()),
                         Attachment.Mode.READ_WRITE,
                         List.of(),
-                        false);
+                        false,
+                        Optional.empty(),
+                        Optional.empty());
         orders.carryOut(
                 "host mapping",
                 again -> new HostClient(admin).order(clone, request, Duration.ofSeconds(20)));

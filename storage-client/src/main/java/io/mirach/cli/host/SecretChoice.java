@@ -1,0 +1,81 @@
+package io.mirach.cli.host;
+
+import io.mirach.admin.HostOrderRequest;
+import io.mirach.admin.HostOrderView;
+import io.mirach.cli.Progress;
+import io.mirach.host.NvmeHost;
+import io.mirach.model.ClusterLevel;
+import io.mirach.model.HostSecrets;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * Whether and how {@code mirach map} authenticates.
+ *
+ * @param secrets for the kernel
+ * @param inUse whether the kernel has them already. The order then keeps its own: Linux removes a
+ *     disk whose secret is refused.
+ * @param whyNone empty if there are secrets
+ */
+record SecretChoice(Optional<HostSecrets> secrets, boolean inUse, String whyNone) {
+    /**
+     * @param staying the host's order, unless it is going to get a new one
+     */
+    static SecretChoice of(
+            NvmeHost kernel,
+            Optional<HostOrderView> staying,
+            List<GatewayChoice> paths,
+            boolean declined,
+            Supplier<HostSecrets> stored) {
+        boolean required = staying.filter(HostOrderView::authenticated).isPresent();
+        Optional<NvmeHost.Controller> connected =
+                staying.flatMap(
+                        order -> kernel.controllers(order.subsystem()).stream().findFirst());
+        String whyNone;
+        if (declined) {
+            whyNone = "--no-authentication was given";
+        } else if (!kernel.canAuthenticate()) {
+            whyNone = "this kernel lacks DH-HMAC-CHAP";
+        } else if (!paths.stream().allMatch(GatewayChoice::canAuthenticate)) {
+            whyNone = "the cluster is below level " + ClusterLevel.HOST_SECRETS;
+        } else if (connected.isEmpty()) {
+            return new SecretChoice(Optional.of(stored.get()), false, "");
+        } else {
+            Optional<HostSecrets> used = connected.flatMap(kernel::secretsOf);
+            if (required && used.isPresent()) {
+                return new SecretChoice(used, true, "");
+            }
+            whyNone = "the device stays without a secret until it is unmapped";
+        }
+        if (required) {
+            throw new MirachException(
+                            ErrorCode.CONFLICT,
+                            "the mapping requires authentication, but " + whyNone)
+                    .withRemedy("unmap the volume, and map it again");
+        }
+        return new SecretChoice(Optional.empty(), false, whyNone);
+    }
+
+    HostOrderRequest addTo(HostOrderRequest request) {
+        return inUse ? request : secrets.map(request::with).orElse(request);
+    }
+
+    void warn(List<GatewayChoice> paths, Progress progress) {
+        List<GatewayChoice> plain = paths.stream().filter(path -> path.address().plain()).toList();
+        for (GatewayChoice path : plain) {
+            progress.tell(
+                    "warning: traffic to gateway %s at %s is not encrypted"
+                            .formatted(path.gateway(), path.address()));
+        }
+        if (secrets.isEmpty()) {
+            String risk =
+                    plain.isEmpty()
+                            ? "The local gateway still refuses ordinary users."
+                            : "Any user of this host can access the volume over the network.";
+            progress.tell("warning: the mapping is not authenticated: " + whyNone + ". " + risk);
+        }
+    }
+}
