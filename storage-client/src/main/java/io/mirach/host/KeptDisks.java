@@ -78,6 +78,10 @@ public final class KeptDisks {
         return folder.resolve(namespace + ".conf");
     }
 
+    public boolean has(UUID namespace) {
+        return isPersistent(namespace) || Files.exists(file(untilReboot, namespace));
+    }
+
     public boolean isPersistent(UUID namespace) {
         return Files.exists(file(persistent, namespace));
     }

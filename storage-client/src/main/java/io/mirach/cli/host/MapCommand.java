@@ -303,6 +303,7 @@ final class MapCommand extends DiskCommand {
                         kernel,
                         before.filter(order -> staying.isPresent()),
                         paths,
+                        kept.has(namespace),
                         noAuthentication,
                         () -> StoredSecrets.of(machine, cluster, host));
         Optional<HostOrderView> made = Optional.empty();

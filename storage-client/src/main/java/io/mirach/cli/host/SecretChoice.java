@@ -16,18 +16,20 @@ import java.util.function.Supplier;
  * Whether and how {@code mirach map} authenticates.
  *
  * @param secrets for the kernel
- * @param inUse whether the kernel has them already. The order then keeps its own: Linux removes a
- *     disk whose secret is refused.
+ * @param inUse whether the kernel and all gateways have them already. The order then keeps its own:
+ *     Linux removes a disk whose secret is refused.
  * @param whyNone empty if there are secrets
  */
 record SecretChoice(Optional<HostSecrets> secrets, boolean inUse, String whyNone) {
     /**
      * @param staying the host's order, unless it is going to get a new one
+     * @param kept whether mirach-disks may connect the disk at any time, with its former options
      */
     static SecretChoice of(
             NvmeHost kernel,
             Optional<HostOrderView> staying,
             List<GatewayChoice> paths,
+            boolean kept,
             boolean declined,
             Supplier<HostSecrets> stored) {
         boolean required = staying.filter(HostOrderView::authenticated).isPresent();
@@ -41,12 +43,17 @@ record SecretChoice(Optional<HostSecrets> secrets, boolean inUse, String whyNone
             whyNone = "this kernel lacks DH-HMAC-CHAP";
         } else if (!paths.stream().allMatch(GatewayChoice::canAuthenticate)) {
             whyNone = "the cluster is below level " + ClusterLevel.HOST_SECRETS;
-        } else if (connected.isEmpty()) {
+        } else if (connected.isEmpty() && (required || staying.isEmpty() || !kept)) {
             return new SecretChoice(Optional.of(stored.get()), false, "");
         } else {
             Optional<HostSecrets> used = connected.flatMap(kernel::secretsOf);
             if (required && used.isPresent()) {
-                return new SecretChoice(used, true, "");
+                List<String> had =
+                        staying.orElseThrow().paths().stream()
+                                .map(HostOrderView.PathView::gateway)
+                                .toList();
+                return new SecretChoice(
+                        used, paths.stream().allMatch(path -> had.contains(path.gateway())), "");
             }
             whyNone = "the device stays without a secret until it is unmapped";
         }

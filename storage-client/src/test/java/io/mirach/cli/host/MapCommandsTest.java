@@ -452,6 +452,7 @@ class MapCommandsTest extends CliOnFakeServer {
                 .contains("not encrypted")
                 .doesNotContain("DHHC", "not authenticated");
         assertThat(machine.connected).hasSize(2).allMatch(line -> line.endsWith(options));
+        assertThat(sent().has("secret")).as("for the new gateway").isTrue();
         assertThat(run("map", "db", "--curl").out()).contains("curl").doesNotContain("DHHC");
     }
 
@@ -462,6 +463,19 @@ class MapCommandsTest extends CliOnFakeServer {
         giveKernelAuthentication();
         ordered("near");
         assertThat(run("map", "db").err()).contains("until it is unmapped");
+        assertThat(sent().has("secret")).isFalse();
+    }
+
+    @Test
+    void aFailedMapDoesNotLockOutADiskThatWaitsForItsGateway() throws IOException {
+        mapped("--persistent");
+        machine.remove("/sys/class/nvme/nvme0");
+        machine.deadPorts.add("4420");
+        giveKernelAuthentication();
+        HostOrderView order = order("nqn.a", false, "near");
+        cluster(NEAR).on(VOLUME, volume(order)).on(ORDER, order);
+        assertThat(run("map", "db").err()).contains("no path by gateway");
+        assertThat(machine.file(KEPT)).content().doesNotContain("DHHC");
         assertThat(sent().has("secret")).isFalse();
     }
 }

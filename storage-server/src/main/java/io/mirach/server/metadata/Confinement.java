@@ -4,6 +4,7 @@ import io.mirach.model.AccessTable;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Export;
 import io.mirach.model.HostOrder;
+import io.mirach.model.HostSecrets;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.model.trust.Caller;
@@ -55,12 +56,30 @@ final class Confinement {
             }
             for (HostOrder order : after.accessTo(id).hosts()) {
                 if (!image.accessTo(id).hosts().contains(order)) {
+                    requireKnownSecrets(order, change, image);
                     access = access.with(access.get(id).withHost(order.orderedBy(project)));
                 }
             }
         }
         return new MetaTransition(
                 done.next().with(after.with(access), done.next().counters()), done.reply());
+    }
+
+    /** A tenant may run a gateway, and a host uses its secrets for other projects' volumes too. */
+    private static void requireKnownSecrets(
+            HostOrder order, MetaCommand change, ClusterImage before) {
+        List<String> had =
+                before.accessTo(order.volume())
+                        .orderOf(order.host())
+                        .map(HostOrder::gateways)
+                        .orElse(List.of());
+        if (order.secretsVersion().isPresent()
+                && !had.containsAll(order.gateways())
+                && CommandParts.of(change, HostSecrets.class).isEmpty()) {
+            throw new MirachException(
+                            ErrorCode.FORBIDDEN, "adding a gateway needs the host's secrets")
+                    .withRemedy("include them in the request, or run 'mirach map' on the host");
+        }
     }
 
     static MirachException noSuchVolume(VolumeId id) {

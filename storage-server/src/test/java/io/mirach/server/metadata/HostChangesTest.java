@@ -5,6 +5,7 @@ import static io.mirach.model.Attachment.Mode.READ_WRITE;
 import static io.mirach.model.Attachment.Mode.SHARED;
 import static io.mirach.server.metadata.Tenancy.ROOT;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mirach.model.Attachment;
 import io.mirach.model.ChapSecret;
@@ -16,8 +17,11 @@ import io.mirach.model.HostOrder;
 import io.mirach.model.HostSecrets;
 import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
+import io.mirach.model.trust.Caller;
+import io.mirach.model.trust.Role;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.Json;
+import io.mirach.protocol.MirachException;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
@@ -254,5 +258,24 @@ class HostChangesTest {
 
         succeed(MetaFixtures.orderHost(VM, TWO, READ_WRITE, true, "b"));
         assertThat(cluster.state.hostSecrets()).isEmpty();
+    }
+
+    @Test
+    void aTenantPassesToAnotherGatewayOnlySecretsThatItKnows() {
+        HostSecrets secrets = new HostSecrets(ChapSecret.random(), Optional.empty());
+        succeed(orderWith(secrets));
+        HostCommand.Order wider = (HostCommand.Order) order(ONE, READ_WRITE, "a", "b");
+
+        assertThatThrownBy(() -> asTenant(wider))
+                .isInstanceOf(MirachException.class)
+                .hasMessageContaining("secret");
+        assertThat(asTenant(order(ONE, READ_WRITE, "a"))).isEqualTo(ErrorCode.OK);
+        assertThat(asTenant(new HostCommand.OrderWithSecrets(wider, secrets)))
+                .isEqualTo(ErrorCode.OK);
+    }
+
+    private ErrorCode asTenant(MetaCommand command) {
+        Caller tenant = Caller.of("digest", Tenancy.grant(Role.PLATFORM, "cloud", "red"), "");
+        return Confinement.apply(tenant, command, cluster.state, cluster.image()).reply().code();
     }
 }
