@@ -29,6 +29,8 @@ record Disk(String name) {
     private static final int SUPERBLOCKS_BYTES = 4096;
     private static final int BLKID_FOUND_NOTHING = 2;
     private static final int E2FSCK_LEFT_ERRORS = 4;
+    private static final int E2FSCK_COULD_NOT_CHECK = 8;
+    private static final int E2FSCK_INTERRUPTED = 32;
     // The defaults of mkfs follow the image's release, but the node's kernel must mount the result.
     private static final String XFS_FEATURES = "-m bigtime=1,inobtcount=1,rmapbt=0 -i nrext64=0";
     private static final String EXT4_FEATURES =
@@ -143,14 +145,19 @@ record Disk(String name) {
      */
     private void checkExt4() throws IOException, InterruptedException {
         Program check = Program.attempt("e2fsck", "-p", file().toString());
+        if (check.exitCode() >= E2FSCK_INTERRUPTED) {
+            check.succeeded();
+        }
+        if (check.exitCode() >= E2FSCK_COULD_NOT_CHECK) {
+            // For example, a newer system has made it. The kernel may well know its features.
+            LOG.warn("Mounting {} unchecked: {}", file(), check.output());
+            return;
+        }
         if ((check.exitCode() & E2FSCK_LEFT_ERRORS) != 0) {
             throw Rpc.failure(
                     Status.FAILED_PRECONDITION,
                     "the file system needs a manual repair: take a snapshot, then use 'mirach map' and e2fsck. "
                             + check.output());
-        }
-        if (check.exitCode() > E2FSCK_LEFT_ERRORS) {
-            check.succeeded();
         }
         if (check.exitCode() != 0) {
             LOG.warn("Repaired {}: {}", file(), check.output());

@@ -71,6 +71,13 @@ class LoopDevicesTest {
 
             assertThat(Program.run("dumpe2fs", "-h", device)).doesNotContain("with errors");
             assertThat(point.resolve("file")).hasContent("kept");
+
+            // A compatible feature that e2fsck does not know.
+            Program.run("umount", point.toString());
+            Program.run("debugfs", "-w", "-R", "feature FEATURE_C30", device);
+            assertThat(Program.attempt("e2fsck", "-p", device).output()).contains("FEATURE_C30");
+            disk.mount(point, access);
+            assertThat(point.resolve("file")).hasContent("kept");
         } finally {
             Program.attempt("umount", point.toString());
             disk.detachLoop();
