@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.mirach.model.Epoch;
+import io.mirach.model.HostSecrets;
 import io.mirach.model.LayerId;
 import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Pool;
@@ -48,6 +49,8 @@ final class RandomCommands {
         Long.MAX_VALUE,
         Long.MIN_VALUE
     };
+    private static final String SECRET_OF_ZEROES =
+            "DHHC-1:00:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAACtVQoZ:";
     private static final String[] TEXTS = {
         "vm1",
         "vm2",
@@ -154,6 +157,8 @@ final class RandomCommands {
                                     List.of(),
                                     List.of(),
                                     NUMBERS[random.nextInt(NUMBERS.length)]));
+        } else if (type == HostSecrets.class && random.nextInt(8) > 0) {
+            return Json.mapper().valueToTree(HostSecrets.parse(SECRET_OF_ZEROES, Optional.empty()));
         } else if (type == Pool.class && random.nextInt(8) > 0) {
             return Json.mapper()
                     .valueToTree(MetaFixtures.pool(TEXTS[random.nextInt(2)], Optional.empty()));
