@@ -16,8 +16,8 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A host's secrets for one cluster. All its volumes share them, since {@code nvme connect-all}
- * passes only one. The file is a configuration of nvme-cli. Blocks.
+ * A host's secrets for one project, whose gateways learn them. Its volumes share them, since {@code
+ * nvme connect-all} passes only one. The file is a configuration of nvme-cli. Blocks.
  */
 public final class StoredSecrets {
     private static final String HOST_KEY = "dhchap_key";
@@ -26,8 +26,10 @@ public final class StoredSecrets {
     private StoredSecrets() {}
 
     /** Creates them on first use. A clone of this system has another id, and so gets its own. */
-    public static HostSecrets of(Machine machine, UUID cluster, HostIdentity host) {
-        Path file = machine.file("/etc/nvme/mirach-" + cluster + "-" + host.id() + ".json");
+    public static HostSecrets of(Machine machine, UUID cluster, String project, HostIdentity host) {
+        Path file =
+                machine.file(
+                        "/etc/nvme/mirach-" + cluster + "-" + project + "-" + host.id() + ".json");
         try {
             if (!Files.exists(file)) {
                 ArrayNode hosts = Json.mapper().createArrayNode();

@@ -305,7 +305,7 @@ final class MapCommand extends DiskCommand {
                         paths,
                         kept.has(namespace),
                         noAuthentication,
-                        () -> StoredSecrets.of(machine, cluster, host));
+                        () -> StoredSecrets.of(machine, cluster, volume.labels().project(), host));
         Optional<HostOrderView> made = Optional.empty();
         Mapped mapped;
         try {

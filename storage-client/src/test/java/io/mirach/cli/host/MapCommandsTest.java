@@ -478,4 +478,16 @@ class MapCommandsTest extends CliOnFakeServer {
         assertThat(machine.file(KEPT)).content().doesNotContain("DHHC");
         assertThat(sent().has("secret")).isFalse();
     }
+
+    @Test
+    void aVolumeOfAnotherProjectGetsOtherSecrets() throws IOException {
+        giveKernelAuthentication();
+        mapped();
+        String first = sent().get("secret").asText();
+        ObjectNode other = Json.mapper().valueToTree(volume());
+        other.withObject("/labels").put("project", "shop");
+        cluster(NEAR).on(VOLUME, other).on(ORDER, order("nqn.b", false, "near"));
+        run("map", "db");
+        assertThat(sent().get("secret").asText()).startsWith("DHHC").isNotEqualTo(first);
+    }
 }

@@ -146,8 +146,9 @@ class NvmeAuthenticationIT {
     private void discover() throws InterruptedException, IOException {
         Path etc = Files.createDirectories(folder.resolve("etc/nvme"));
         UUID id = new UUID(3, 4);
-        HostSecrets stored = StoredSecrets.of(new Machine(folder), id, HOST);
-        String config = Files.readString(etc.resolve("mirach-" + id + "-" + HOST.id() + ".json"));
+        HostSecrets stored = StoredSecrets.of(new Machine(folder), id, "default", HOST);
+        String config =
+                Files.readString(etc.resolve("mirach-" + id + "-default-" + HOST.id() + ".json"));
         guest.run(
                 "mkdir -p /etc/nvme; cd /etc/nvme; echo %s >hostnqn; echo %s >hostid; echo '%s' >/secrets.json"
                         .formatted(HOST.nqn(), HOST.id(), config.replace('\n', ' ')));
