@@ -171,7 +171,7 @@ final class BackedUpVolume {
                         STORE,
                         List.of(new BackupRule(periodMs, periodMs, false)),
                         false,
-                        Optional.empty());
+                        Inventory.NO_GRACE);
         return orders.ask("backup schedule", () -> api.schedule(request)).get(0).id();
     }
 

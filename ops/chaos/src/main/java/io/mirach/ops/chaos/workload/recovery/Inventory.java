@@ -29,6 +29,9 @@ import java.util.Random;
  * methods are its steps, in order. Confined to one thread.
  */
 public final class Inventory implements AutoCloseable {
+    /** A grace period would retain what only the recovery must protect. */
+    static final Optional<Long> NO_GRACE = Optional.of(0L);
+
     static final long YEAR_MS = Duration.ofDays(365).toMillis();
 
     // Its volume is deleted. The lock keeps it for the rest of the run.
@@ -215,8 +218,7 @@ public final class Inventory implements AutoCloseable {
                 "schedule",
                 again ->
                         admin.schedule(
-                                volume,
-                                new ScheduleRequest(Optional.of(schedule), Optional.empty())));
+                                volume, new ScheduleRequest(Optional.of(schedule), NO_GRACE)));
     }
 
     /** Returns once the gateway has attached the clone for the host. */
