@@ -23,4 +23,9 @@ public record HostSecrets(ChapSecret host, Optional<ChapSecret> controller) {
     public static HostSecrets parse(String host, Optional<String> controller) {
         return new HostSecrets(new ChapSecret(host), controller.map(ChapSecret::new));
     }
+
+    /** Whether the others are the same, or only lack the controller's. */
+    public boolean includes(HostSecrets others) {
+        return equals(others) || (host.equals(others.host) && others.controller.isEmpty());
+    }
 }

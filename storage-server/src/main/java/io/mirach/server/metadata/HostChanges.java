@@ -88,9 +88,13 @@ final class HostChanges {
                     "volume " + volume.name() + " has " + MAX_HOSTS + " hosts already",
                     "mirach attachment ls");
         }
-        return secrets.isPresent()
-                ? withSecrets(state, image, after, command.host(), secrets.get())
-                : changed(state, image, after);
+        // A request weakens nothing by leaving a secret out, even if it replaces the order.
+        Optional<HostSecrets> had =
+                before.orderOf(command.host()).map(old -> state.hostSecrets().get(old.subsystem()));
+        return had.filter(old -> secrets.map(old::includes).orElse(true))
+                .or(() -> secrets)
+                .map(next -> withSecrets(state, image, after, command.host(), next))
+                .orElseGet(() -> changed(state, image, after));
     }
 
     private static MetaTransition withSecrets(

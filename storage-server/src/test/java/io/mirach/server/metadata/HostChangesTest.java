@@ -261,6 +261,19 @@ class HostChangesTest {
     }
 
     @Test
+    void aSecretThatIsLeftOutStays() {
+        HostSecrets both = new HostSecrets(ChapSecret.random(), Optional.of(ChapSecret.random()));
+        succeed(orderWith(both));
+        VolumeAccess secured = access();
+        succeed(orderWith(new HostSecrets(both.host(), Optional.empty())));
+        assertThat(access()).isEqualTo(secured);
+
+        succeed(MetaFixtures.orderHost(VM, ONE, SHARED, true, "a"));
+        assertThat(access().orderOf(ONE).orElseThrow().secretsVersion()).isPresent();
+        assertThat(cluster.state.hostSecrets().values()).containsExactly(both);
+    }
+
+    @Test
     void aTenantPassesToAnotherGatewayOnlySecretsThatItKnows() {
         HostSecrets secrets = new HostSecrets(ChapSecret.random(), Optional.empty());
         succeed(orderWith(secrets));
