@@ -260,6 +260,7 @@ public final class ClusterService {
                                             resumptions.over(request, image.accessTo(volume.id())),
                                             clock.millis());
                             rights.requireAttach(image, volume, attach);
+                            MappedSnapshots.refuseWriter(volume, request.mode());
                             return orders(caller, Opcode.ATTACH)
                                     .apply(attach)
                                     .thenApply(logged -> new Epoch(logged.orThrow().id()))

@@ -253,6 +253,25 @@ class RepeatedCallsIT {
     }
 
     @Test
+    void theCloneOfAMappedSnapshotTakesNoWriter() throws Exception {
+        create("shown");
+        String name = "mapped-1-0123456789abcdef";
+        String labels = "{'project': 'default', 'tags': {'mapped-snapshot': 'shown@s'}}";
+        call(200, "POST volumes/shown/clones {'name': '" + name + "', 'labels': " + labels + "}");
+        MirachClient client = cluster.client("reading");
+        client.attach(name, Attachment.Mode.READ_ONLY).join();
+
+        assertThatThrownBy(() -> client.attach(name, Attachment.Mode.SHARED).join())
+                .hasMessageContaining("mapped snapshot");
+        call(409, "POST volumes/" + name + "/export {'gateway': 'g', 'mode': 'SHARED'}");
+        call(
+                409,
+                "POST volumes/"
+                        + name
+                        + "/hosts {'host': 'nqn.a', 'gateways': ['g'], 'mode': 'SHARED'}");
+    }
+
+    @Test
     void clonesOfOneVolumeGoSideBySideAndShareASnapshotUntilItIsWritten() throws Exception {
         create("image");
         MirachClient client = cluster.client("cloning");

@@ -22,6 +22,7 @@ import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.admin.volume.NamedVolume;
 import io.mirach.server.cluster.AttachmentTerms;
 import io.mirach.server.cluster.ClusterService;
+import io.mirach.server.cluster.MappedSnapshots;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.AccessCommand;
 import java.time.Duration;
@@ -70,6 +71,7 @@ public final class AccessAdmin {
             throws InterruptedException {
         ClusterImage image = leader.readyImage();
         Volume volume = named.in(image);
+        MappedSnapshots.refuseWriter(volume, request.mode());
         String gateway =
                 request.gateway().isPresent()
                         ? request.gateway().get()

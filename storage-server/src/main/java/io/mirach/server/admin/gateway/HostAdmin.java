@@ -20,6 +20,7 @@ import io.mirach.server.admin.leader.MetaLeader;
 import io.mirach.server.admin.volume.Creations;
 import io.mirach.server.admin.volume.NamedVolume;
 import io.mirach.server.cluster.ClusterService;
+import io.mirach.server.cluster.MappedSnapshots;
 import io.mirach.server.cluster.observation.NodeObservations;
 import io.mirach.server.metadata.AboutVolume;
 import io.mirach.server.metadata.HostCommand;
@@ -95,6 +96,7 @@ public record HostAdmin(
         ClusterImage image = leader.readyImage();
         Volume volume = named.in(image);
         leader.requireLevel(ClusterLevel.HOST_ORDERS, "a host order");
+        MappedSnapshots.refuseWriter(volume, request.mode());
         List<String> gateways =
                 request.gateways().isEmpty()
                         ? List.of(onlyGateway(image, volume))
