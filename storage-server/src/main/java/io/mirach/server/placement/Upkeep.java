@@ -108,20 +108,39 @@ public final class Upkeep {
             List<Step> steps) {
         SchedulePlan plan = SchedulePlan.of(schedule, scheduled(volume), nowMs, expires);
         Set<Long> cloned = new HashSet<>();
+        Set<Long> twins = new HashSet<>();
         image.clonesOf(volume.id())
                 .flatMap(clone -> clone.origin().stream())
-                .forEach(origin -> cloned.addAll(List.of(origin.snapshot(), origin.source())));
+                .forEach(
+                        origin -> {
+                            cloned.add(origin.source());
+                            twins.add(origin.snapshot());
+                        });
         // Also for the command: a lock may be set before that is applied.
         long passedMs = expires ? nowMs : 0;
         plan.delete().stream()
                 .filter(snapshot -> snapshot.state() == Snapshot.State.READY)
                 .filter(snapshot -> !snapshot.protection().holds(passedMs))
                 .filter(snapshot -> !cloned.contains(snapshot.id()))
+                .filter(
+                        snapshot ->
+                                !twins.contains(snapshot.id())
+                                        || fitsTrash(image, volume, snapshot))
                 .map(snapshot -> new VolumeStep.DeleteScheduled(volume, snapshot, passedMs))
                 .forEach(steps::add);
         if (plan.take() && hasRoom(image, volume)) {
             steps.add(new VolumeStep.TakeScheduled(volume, nameOf(volume, nowMs), nowMs));
         }
+    }
+
+    /** A deleted twin stays for the clones of other snapshots, and counts as trash. */
+    private static boolean fitsTrash(ClusterImage image, Volume volume, Snapshot twin) {
+        String project = volume.project();
+        return image.project(project)
+                .quota()
+                .maxTrashBytes()
+                .map(max -> image.volumes().trashBytesOf(project) + twin.sizeBytes() <= max)
+                .orElse(true);
     }
 
     /** Those that the volume's schedule has taken. */

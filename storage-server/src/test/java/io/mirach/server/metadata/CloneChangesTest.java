@@ -10,11 +10,13 @@ import io.mirach.model.IoLimits;
 import io.mirach.model.IoLimitsChange;
 import io.mirach.model.Origin;
 import io.mirach.model.Snapshot;
+import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeId;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.server.TestRecords;
 import io.mirach.server.metadata.VolumeCommand.CloneHead.Recent;
+import io.mirach.server.placement.Upkeep;
 import io.mirach.server.placement.VolumeAgenda;
 import io.mirach.server.placement.VolumeStep;
 import java.util.List;
@@ -341,6 +343,33 @@ class CloneChangesTest {
                                                 List.of()))
                                 .code())
                 .isEqualTo(ErrorCode.NO_SUCH_SNAPSHOT);
+    }
+
+    @Test
+    void aTwinExpiresOnceItHasNoClonesOfItsOwn() {
+        long twin =
+                apply(new SnapshotCommand.CreateSnapshot(PARENT, "hourly", 0, true)).orThrow().id();
+        apply(new SnapshotCommand.LayerSealed(PARENT, twin));
+        apply(cloneOf(twin, "vm1", SIZE_BYTES)).orThrow();
+        long source = snapshot("temporary");
+        assertThat(
+                        originOf(
+                                apply(
+                                        new CloneOnTwin(
+                                                cloneOf(source, "vm2", SIZE_BYTES),
+                                                twin,
+                                                source,
+                                                List.of()))))
+                .isEqualTo(twin);
+        long hourMs = 3_600_000;
+        var schedule = new SnapshotSchedule(List.of(new SnapshotSchedule.Rule(hourMs, 2 * hourMs)));
+        assertThat(Upkeep.expired(schedule, image(), volume(PARENT), 9 * hourMs)).isEmpty();
+
+        apply(new VolumeCommand.VolumeFlattened(CLONE, twin));
+
+        assertThat(Upkeep.expired(schedule, image(), volume(PARENT), 9 * hourMs))
+                .extracting(Snapshot::id)
+                .containsExactly(twin);
     }
 
     @Test
