@@ -66,6 +66,7 @@ final class Controller {
     private long states;
     private boolean namespaceChanged;
     private boolean hostKnowsNonOptimized;
+    private boolean hostReadsPath;
     private boolean holdsIo;
     private boolean enabled;
     private boolean ioEnded;
@@ -101,12 +102,23 @@ final class Controller {
                 return false;
             }
             holdsIo = true;
-            boolean waits = bound != null || subsystem.letsWait(this, hostKnowsNonOptimized);
+            boolean waits = bound != null || subsystem.letsWait(this, isChosen());
             if (bound != null || !waits) {
                 releaseHeldIo();
             }
             return waits;
         }
+    }
+
+    /**
+     * Whether I/O here means that the host has left its other paths. Without multipath, Linux never
+     * reads a path's state. Such a host may change its network, but starts no takeover.
+     */
+    private boolean isChosen() {
+        return hostReadsPath
+                ? hostKnowsNonOptimized
+                : (enabledNotices & Notice.PATH_CHANGED.bit) != 0
+                        && subsystem.state() == PathState.OPTIMIZED;
     }
 
     boolean holdsIo() {
@@ -173,6 +185,7 @@ final class Controller {
     /** The host reads the state of its path. */
     LogPages.Path readPath() {
         synchronized (subsystem) {
+            hostReadsPath = true;
             hostKnowsNonOptimized = state == PathState.NON_OPTIMIZED;
             return new LogPages.Path(state, states - 1);
         }

@@ -61,6 +61,7 @@ class TwoNetworksTest {
 
     @Test
     void aWriteThatWaitedInTheNetworkIsNotServed() {
+        first.readPathState();
         failOverTo(second, 2);
         roundTrip(second);
         assertThat(second.io().answer().status()).isZero();
@@ -101,5 +102,17 @@ class TwoNetworksTest {
         target.subsystem.end("its order was withdrawn");
         first.io().awaitEnd();
         second.io().awaitEnd();
+    }
+
+    @Test
+    void aHostWithoutMultipathChangesItsNetworkByARoundTrip() {
+        second.io().sendWrite(1, 0, filled(512, 2));
+        second.syncIo();
+        roundTrip(second);
+        assertThat(second.io().answer().status()).isZero();
+
+        first.io().sendWrite(1, 0, filled(512, 1));
+        first.syncIo();
+        assertThat(volume.calls()).as("the late write waits").hasSize(1);
     }
 }
