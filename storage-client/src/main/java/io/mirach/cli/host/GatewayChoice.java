@@ -2,6 +2,7 @@ package io.mirach.cli.host;
 
 import io.mirach.admin.AdminClient;
 import io.mirach.admin.GatewayView;
+import io.mirach.admin.HostOrderView;
 import io.mirach.admin.UpgradeView;
 import io.mirach.config.HostName;
 import io.mirach.model.ClusterLevel;
@@ -12,9 +13,12 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.DatagramSocket;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /** A gateway, and the address by which this host reaches it. */
@@ -31,6 +35,35 @@ record GatewayChoice(String gateway, NvmeAddress address, boolean canAuthenticat
         return names.isEmpty()
                 ? List.of(of(only(serving)))
                 : names.stream().map(name -> of(named(all, name))).toList();
+    }
+
+    /**
+     * Adds a path to each remote gateway from every further address of the order that has a route
+     * to it.
+     */
+    static List<GatewayChoice> inNetworksOf(HostOrderView order, List<GatewayChoice> chosen) {
+        List<GatewayChoice> all = new ArrayList<>(chosen);
+        for (GatewayChoice first : chosen) {
+            // A gateway too old to authenticate ends one controller when the next connects.
+            if (first.address.plain() && first.canAuthenticate) {
+                Set<String> unused = new HashSet<>(order.addresses());
+                first.ownAddress().ifPresent(unused::remove);
+                for (GatewayChoice other : first.alternativesIn(order)) {
+                    if (other.ownAddress().filter(unused::remove).isPresent()) {
+                        all.add(other);
+                    }
+                }
+            }
+        }
+        return all;
+    }
+
+    private List<GatewayChoice> alternativesIn(HostOrderView order) {
+        return order.paths().stream()
+                .filter(path -> path.gateway().equals(gateway))
+                .flatMap(path -> path.nvmeUris().stream())
+                .map(uri -> new GatewayChoice(gateway, NvmeAddress.parse(uri), canAuthenticate))
+                .toList();
     }
 
     /** Below it, the cluster does not keep where gateways serve NVMe/TCP. */

@@ -101,8 +101,8 @@ final class MapCommand extends DiskCommand {
             paramLabel = "IP",
             description =
                     "This host's address as a remote gateway sees it. Can be given"
-                            + " several times. Default: the source address of the route to the"
-                            + " gateway.")
+                            + " several times, for a path in each network. Default: the source"
+                            + " address of the route to the gateway.")
     List<String> addresses = new ArrayList<>();
 
     @Option(
@@ -301,7 +301,8 @@ final class MapCommand extends DiskCommand {
         SecretChoice choice =
                 SecretChoice.of(
                         kernel,
-                        before.filter(order -> staying.isPresent()),
+                        before,
+                        staying.isPresent(),
                         paths,
                         kept.has(namespace),
                         noAuthentication,
@@ -312,8 +313,10 @@ final class MapCommand extends DiskCommand {
             HostOrderView order =
                     new HostClient(client).order(volume.name(), choice.addTo(request), limit());
             made = Optional.of(order);
-            choice.warn(paths, progress());
-            mapped = connect(host, order, paths, cluster, choice.secrets());
+            List<GatewayChoice> all =
+                    kernel.hasMultipath() ? GatewayChoice.inNetworksOf(order, paths) : paths;
+            choice.warn(all, progress());
+            mapped = connect(host, order, all, cluster, choice.secrets());
         } catch (MirachException failure) {
             boolean refused =
                     made.isEmpty() && failure.code().handling() == ErrorCode.Handling.FAIL;

@@ -22,17 +22,20 @@ import java.util.function.Supplier;
  */
 record SecretChoice(Optional<HostSecrets> secrets, boolean inUse, String whyNone) {
     /**
-     * @param staying the host's order, unless it is going to get a new one
+     * @param before the host's order, whose secrets a new one would inherit
+     * @param stays false if it is going to get a new one
      * @param kept whether mirach-disks may connect the disk at any time, with its former options
      */
     static SecretChoice of(
             NvmeHost kernel,
-            Optional<HostOrderView> staying,
+            Optional<HostOrderView> before,
+            boolean stays,
             List<GatewayChoice> paths,
             boolean kept,
             boolean declined,
             Supplier<HostSecrets> stored) {
-        boolean required = staying.filter(HostOrderView::authenticated).isPresent();
+        Optional<HostOrderView> staying = before.filter(order -> stays);
+        boolean required = before.filter(HostOrderView::authenticated).isPresent();
         Optional<NvmeHost.Controller> connected =
                 staying.flatMap(
                         order -> kernel.controllers(order.subsystem()).stream().findFirst());

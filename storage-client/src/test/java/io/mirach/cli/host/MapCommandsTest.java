@@ -1,10 +1,10 @@
 package io.mirach.cli.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.mirach.admin.ClusterView;
 import io.mirach.admin.FakeAdminServer;
 import io.mirach.admin.GatewayView;
 import io.mirach.admin.HostOrderView;
@@ -12,38 +12,24 @@ import io.mirach.admin.StatusView;
 import io.mirach.admin.StatusView.Health;
 import io.mirach.admin.UpgradeView;
 import io.mirach.admin.VolumeView;
-import io.mirach.cli.CliOnFakeServer;
 import io.mirach.cli.CliRun;
-import io.mirach.cli.CommandProvider;
 import io.mirach.config.HostName;
-import io.mirach.host.FakeMachine;
 import io.mirach.model.Attachment;
-import io.mirach.model.HostOrder;
-import io.mirach.model.IoLimits;
-import io.mirach.model.Pool;
-import io.mirach.model.Volume;
-import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeLabels;
 import io.mirach.protocol.Json;
 import java.io.IOException;
+import java.net.NetworkInterface;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
-class MapCommandsTest extends CliOnFakeServer {
-    private static final UUID CLUSTER = new UUID(1, 1);
-    private static final UUID NAMESPACE = HostOrder.namespace(CLUSTER, new VolumeId(5));
+class MapCommandsTest extends CliOnFakeHost {
     private static final String LINK = "/dev/disk/by-id/nvme-uuid." + NAMESPACE;
     private static final String KEPT = "/etc/mirach/disks/" + NAMESPACE + ".conf";
-    private static final String HOST = "nqn.2026-01.test:host";
     private static final String VOLUME = "GET /v1/volumes/db";
     private static final String ORDER = "POST /v1/volumes/db/hosts?wait=60s&revision=5.2";
     private static final String WITHDRAW = "DELETE /v1/volumes/db/hosts/" + HOST + "?revision=5.2";
@@ -55,34 +41,6 @@ class MapCommandsTest extends CliOnFakeServer {
                     "nvme://127.0.0.1:4420");
     private static final GatewayView FAR =
             gateway("far", "far.host", "nvme://127.0.0.1:4420", "nvme+plain://127.0.0.1:4421");
-
-    private FakeMachine machine;
-
-    @BeforeEach
-    void makeMachine(@TempDir Path root) {
-        machine = new FakeMachine(root, NAMESPACE);
-        machine.put("/etc/nvme/hostnqn", HOST);
-        machine.put("/etc/nvme/hostid", new UUID(0, 7).toString());
-    }
-
-    @Override
-    protected List<CommandProvider> commands() {
-        return List.of(new HostCommandProvider(machine));
-    }
-
-    private static GatewayView gateway(String name, String host, String... uris) {
-        return new GatewayView(
-                name,
-                host,
-                List.of(),
-                GatewayView.State.UP,
-                0,
-                List.of(),
-                List.of(),
-                Optional.empty(),
-                List.of(uris),
-                true);
-    }
 
     private static HostOrderView order(String subsystem, boolean connected, String... gateways) {
         return new HostOrderView(
@@ -106,44 +64,11 @@ class MapCommandsTest extends CliOnFakeServer {
     }
 
     private static VolumeView volume(HostOrderView... orders) {
-        return new VolumeView(
-                5,
-                "db",
-                1 << 30,
-                4 << 20,
-                OptionalLong.empty(),
-                Volume.State.AVAILABLE,
-                0,
-                false,
-                List.of(1),
-                List.of(),
-                List.of(),
-                0,
-                IoLimits.NONE,
-                Optional.empty(),
-                VolumeLabels.NONE,
-                Optional.empty(),
-                Optional.empty(),
-                List.of(orders),
-                Pool.DEFAULT,
-                Optional.of("5.2"));
+        return volume(5, "db", VolumeLabels.NONE, orders);
     }
 
-    /** Forgets the answers and calls so far. */
     private FakeAdminServer cluster(GatewayView... gateways) throws IOException {
-        stop();
-        start();
-        return server.on(
-                        "GET /v1/cluster",
-                        new ClusterView(
-                                Optional.of(CLUSTER),
-                                true,
-                                Optional.empty(),
-                                1,
-                                List.of(),
-                                List.of()))
-                .on("GET /v1/gateways", List.of(gateways))
-                .on(WITHDRAW, "");
+        return clusterWith(gateways).on(WITHDRAW, "");
     }
 
     private void free(String nextSubsystem) throws IOException {
@@ -207,6 +132,34 @@ class MapCommandsTest extends CliOnFakeServer {
         assertThat(sent().get("addresses")).hasToString("[\"127.0.0.1\"]");
         assertThat(sent().get("mode").asText()).isEqualTo("SHARED");
         assertThat(machine.connected).singleElement().asString().contains("trsvcid=4421");
+    }
+
+    @Test
+    void eachListedNetworkGetsOnePath() throws IOException {
+        String second =
+                NetworkInterface.networkInterfaces()
+                        .flatMap(NetworkInterface::inetAddresses)
+                        .filter(ip -> !ip.isLinkLocalAddress())
+                        .map(ip -> ip.getHostAddress().replaceFirst("%.*", ""))
+                        .filter(ip -> !ip.startsWith("127."))
+                        .sorted()
+                        .findFirst()
+                        .orElse("");
+        assumeFalse(second.isEmpty(), "this machine has only one address");
+        String[] uris = {
+            "nvme+plain://127.0.0.1:1",
+            "nvme+plain://127.0.0.1:2",
+            "nvme+plain://" + (second.contains(":") ? "[" + second + "]" : second) + ":3"
+        };
+        ObjectNode order = Json.mapper().valueToTree(order("nqn.a", false, "far"));
+        order.withObject("/paths/0").set("nvmeUris", Json.mapper().valueToTree(uris));
+        order.putArray("addresses").add("127.0.0.1").add(second);
+        cluster(gateway("far", "far.host", uris)).on(VOLUME, volume()).on(ORDER, order);
+
+        run("map", "db", "--persistent", "--address", "127.0.0.1", "--address", second);
+
+        assertThat(machine.all("address")).hasSize(2);
+        assertThat(machine.file(KEPT)).content().contains("trsvcid=1,", "trsvcid=3,");
     }
 
     @Test
@@ -454,6 +407,10 @@ class MapCommandsTest extends CliOnFakeServer {
         assertThat(machine.connected).hasSize(2).allMatch(line -> line.endsWith(options));
         assertThat(sent().has("secret")).as("for the new gateway").isTrue();
         assertThat(run("map", "db", "--curl").out()).contains("curl").doesNotContain("DHHC");
+        assertFails(
+                run("map", "db", "--shared", "--force", "--no-authentication"),
+                4,
+                "requires authentication");
     }
 
     @Test

@@ -2,49 +2,32 @@ package io.mirach.cli.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mirach.admin.ClusterView;
 import io.mirach.admin.FakeAdminServer;
-import io.mirach.admin.GatewayView;
 import io.mirach.admin.HostOrderView;
 import io.mirach.admin.Routes;
 import io.mirach.admin.SnapshotView;
 import io.mirach.admin.VolumeView;
-import io.mirach.cli.CliOnFakeServer;
 import io.mirach.cli.CliRun;
-import io.mirach.cli.CommandProvider;
 import io.mirach.config.HostName;
-import io.mirach.host.FakeMachine;
 import io.mirach.model.Attachment;
-import io.mirach.model.HostOrder;
-import io.mirach.model.IoLimits;
-import io.mirach.model.Pool;
 import io.mirach.model.Snapshot;
-import io.mirach.model.Volume;
-import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeLabels;
 import io.mirach.model.trust.Sha256;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
-import java.util.UUID;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
-class MapSnapshotTest extends CliOnFakeServer {
-    private static final UUID CLUSTER = new UUID(1, 1);
-    private static final UUID NAMESPACE = HostOrder.namespace(CLUSTER, new VolumeId(6));
-    private static final String HOST = "nqn.2026-01.test:host";
+class MapSnapshotTest extends CliOnFakeHost {
     private static final String NAME = "mapped-9-" + Sha256.ofText(HOST).substring(0, 16);
     private static final String SNAPSHOT = "GET /v1/volumes/db/snapshots/monday";
     private static final String LOOK = "GET /v1/volumes/" + NAME;
     private static final String CLONE = "POST /v1/volumes/db/clones";
-    private static final String MAP = "POST /v1/volumes/" + NAME + "/hosts?wait=60s";
-    private static final String REVOKE = "DELETE /v1/volumes/" + NAME + "/hosts/" + HOST;
+    private static final String MAP = "POST /v1/volumes/" + NAME + "/hosts?wait=60s&revision=5.2";
+    private static final String REVOKE =
+            "DELETE /v1/volumes/" + NAME + "/hosts/" + HOST + "?revision=5.2";
     private static final String DELETE = "DELETE " + Routes.deletion(NAME, true, false);
     private static final String TRASH = "DELETE " + Routes.deletion(NAME, false, false);
     private static final Map<String, String> TAGS = Map.of("mapped-snapshot", "db@monday");
@@ -57,20 +40,6 @@ class MapSnapshotTest extends CliOnFakeServer {
                     NAMESPACE,
                     List.of(),
                     List.of());
-
-    private FakeMachine machine;
-
-    @BeforeEach
-    void makeMachine(@TempDir Path root) {
-        machine = new FakeMachine(root, NAMESPACE);
-        machine.put("/etc/nvme/hostnqn", HOST);
-        machine.put("/etc/nvme/hostid", new UUID(0, 7).toString());
-    }
-
-    @Override
-    protected List<CommandProvider> commands() {
-        return List.of(new HostCommandProvider(machine));
-    }
 
     private static SnapshotView snapshot(long id, String... clones) {
         return new SnapshotView(
@@ -88,59 +57,16 @@ class MapSnapshotTest extends CliOnFakeServer {
     }
 
     private static VolumeView volume(Map<String, String> tags, HostOrderView... orders) {
-        return volume(6, NAME, tags, orders);
+        return volume(5, NAME, tags, orders);
     }
 
     private static VolumeView volume(
             long id, String name, Map<String, String> tags, HostOrderView... orders) {
-        return new VolumeView(
-                id,
-                name,
-                1 << 30,
-                4 << 20,
-                OptionalLong.empty(),
-                Volume.State.AVAILABLE,
-                0,
-                false,
-                List.of(1),
-                List.of(),
-                List.of(),
-                0,
-                IoLimits.NONE,
-                Optional.empty(),
-                new VolumeLabels("default", tags),
-                Optional.empty(),
-                Optional.empty(),
-                List.of(orders),
-                Pool.DEFAULT,
-                Optional.empty());
+        return volume(id, name, new VolumeLabels("default", tags), orders);
     }
 
-    /** Forgets the answers and calls so far. */
     private FakeAdminServer cluster() throws IOException {
-        stop();
-        start();
-        GatewayView gateway =
-                new GatewayView(
-                        "near",
-                        HostName.find().orElseThrow(),
-                        List.of(),
-                        GatewayView.State.UP,
-                        0,
-                        List.of(),
-                        List.of(),
-                        Optional.empty(),
-                        List.of("nvme://127.0.0.1:4420"));
-        return server.on(
-                        "GET /v1/cluster",
-                        new ClusterView(
-                                Optional.of(CLUSTER),
-                                true,
-                                Optional.empty(),
-                                1,
-                                List.of(),
-                                List.of()))
-                .on("GET /v1/gateways", List.of(gateway))
+        return clusterWith(gateway("near", HostName.find().orElseThrow(), "nvme://127.0.0.1:4420"))
                 .on(MAP, ORDER)
                 .on(REVOKE, "");
     }
@@ -183,7 +109,7 @@ class MapSnapshotTest extends CliOnFakeServer {
     void aLeftoverIsReplacedAlsoByWhoMayOnlyTrashIt() throws IOException {
         cluster()
                 .on(SNAPSHOT, snapshot(9, NAME))
-                .on(LOOK, volume(5, NAME, TAGS))
+                .on(LOOK, volume(4, NAME, TAGS))
                 .on(LOOK, volume(TAGS))
                 .refuse(DELETE, "FORBIDDEN", "no", "")
                 .on(TRASH, "")
@@ -193,7 +119,7 @@ class MapSnapshotTest extends CliOnFakeServer {
         assertThat(server.received())
                 .filteredOn(each -> List.of(TRASH, MAP).contains(each.call()))
                 .extracting(each -> each.ifMatch().orElseThrow().replace("\"", ""))
-                .containsExactly("5", "6");
+                .containsExactly("4", "5");
     }
 
     @Test
