@@ -32,6 +32,7 @@ import java.util.Optional;
  * @param ca a file with the CA of the cluster, if it is to join by the enrolment of its key
  * @param backups present if it is a backup worker
  * @param requireNvmeAuthentication whether to refuse the hosts of orders without secrets
+ * @param authenticateNvmeDiscovery whether discovery hides an order until its secret is proven
  */
 public record GatewayConfig(
         String name,
@@ -48,7 +49,8 @@ public record GatewayConfig(
         List<NvmeAddress> listenNvme,
         Optional<Path> ca,
         Optional<WorkerConfig> backups,
-        boolean requireNvmeAuthentication) {
+        boolean requireNvmeAuthentication,
+        boolean authenticateNvmeDiscovery) {
     public static final int DEFAULT_THREADS =
             Math.max(1, Math.min(4, Runtime.getRuntime().availableProcessors() / 2));
 

@@ -34,6 +34,7 @@ import java.util.Optional;
  * ca: /etc/mirach/ca.pem             # to join by the enrolment of its key; default: by a code
  * auto-attach: false                 # default
  * require-nvme-authentication: false # default
+ * authenticate-nvme-discovery: true  # default
  * io-timeout: 0s                     # default: wait for the cluster, as a disk would
  * limits:                            # all with defaults
  *   connections: 4000
@@ -64,6 +65,7 @@ public final class GatewayConfigFile {
             String ca,
             Boolean autoAttach,
             Boolean requireNvmeAuthentication,
+            Boolean authenticateNvmeDiscovery,
             String ioTimeout,
             String httpAddress,
             BackupSettings.Content backups,
@@ -145,7 +147,8 @@ public final class GatewayConfigFile {
                                                         "limits.restore-rate",
                                                         limits.restoreRate(),
                                                         WorkerConfig.DEFAULT_RESTORE_RATE))),
-                Boolean.TRUE.equals(content.requireNvmeAuthentication()));
+                Boolean.TRUE.equals(content.requireNvmeAuthentication()),
+                !Boolean.FALSE.equals(content.authenticateNvmeDiscovery()));
     }
 
     /** One, or several with commas between, as {@code --endpoint} takes them. */

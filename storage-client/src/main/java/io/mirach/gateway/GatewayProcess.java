@@ -108,7 +108,8 @@ final class GatewayProcess implements AutoCloseable {
                                 limits.stallTimeout(),
                                 limits.peerTimeout(),
                                 limits.maxPooledBytesPerConnection(),
-                                config.requireNvmeAuthentication()),
+                                config.requireNvmeAuthentication(),
+                                config.authenticateNvmeDiscovery()),
                         server.budget(),
                         loops);
         this.clients = new NbdClients(exports, exports::audienceOf, keyring);

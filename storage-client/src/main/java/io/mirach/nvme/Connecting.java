@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A connection until its host is admitted. Whatever else comes, or fails, ends it. */
@@ -124,20 +123,24 @@ final class Connecting implements Queue {
     private void admit(Request request) {
         Command command = request.command();
         Subsystem subsystem = catalog.known(request.subsystem()).orElse(null);
-        if (request.queueId() == 0 && request.controllerId() != ANY_CONTROLLER) {
-            refuse(
-                    command,
-                    Status.INVALID_CONNECT,
-                    IN_DATA | CONTROLLER_AT,
-                    "it names a controller");
-        } else if (request.queueId() == 0 && request.subsystem().equals(DiscoveryQueue.NQN)) {
-            discover(request);
-        } else if (subsystem == null) {
+        boolean discovers =
+                request.queueId() == 0 && request.subsystem().equals(DiscoveryQueue.NQN);
+        // First: the CSI plug-in asks whether an order is gone by a Connect that names a
+        // controller.
+        if (subsystem == null && !discovers) {
             refuse(
                     command,
                     request.queueId() == 0 ? Status.NO_SUCH_SUBSYSTEM : Status.INVALID_CONNECT,
                     IN_DATA | SUBSYSTEM_AT,
                     "no order for its subsystem names this gateway");
+        } else if (request.queueId() == 0 && request.controllerId() != ANY_CONTROLLER) {
+            refuse(
+                    command,
+                    Status.INVALID_CONNECT,
+                    IN_DATA | CONTROLLER_AT,
+                    "it names a controller");
+        } else if (subsystem == null) {
+            discover(request);
         } else if (!subsystem.order().host().equals(request.host())) {
             refuse(command, Status.INVALID_HOST, 0, "it is not the host of " + subsystem);
         } else if (!connection.peer().hasAddressIn(subsystem.order())) {
@@ -169,23 +172,20 @@ final class Connecting implements Queue {
     }
 
     private void discover(Request request) {
-        Supplier<List<HostOrder>> orders =
-                () ->
-                        catalog.all().stream()
-                                .map(Subsystem::order)
-                                .filter(order -> order.host().equals(request.host()))
-                                .filter(connection.peer()::hasAddressIn)
-                                .filter(connection.limits()::allow)
-                                .toList();
+        Visibility visibility =
+                new Visibility(catalog, connection.limits(), connection.peer(), request.host());
         int id = DiscoveryQueue.nextControllerId();
         authenticate(
                 request,
                 id,
-                orders.get(),
+                visibility.guarded(),
                 (proven, last, answer) -> {
                     connection.become(
                             new DiscoveryQueue(
-                                    connection, id, orders, proven, request.keepAliveMs()));
+                                    connection,
+                                    id,
+                                    visibility.afterProofOf(proven),
+                                    request.keepAliveMs()));
                     answer.run();
                 });
     }

@@ -1,61 +1,53 @@
 package io.mirach.nvme;
 
-import io.mirach.model.HostOrder;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.util.NetUtil;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.UUID;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 
 /**
  * A discovery controller. It lists the subsystems to which its host could connect at the same
  * address. Comments give the fields' names in NVMe over Fabrics 1.1.
  */
 // Confined to its connection's event loop.
-final class DiscoveryQueue implements Queue {
+final class DiscoveryQueue extends AdminCommands {
     static final String NQN = "nqn.2014-08.org.nvmexpress.discovery";
 
     private static final int DISCOVERY_LOG = 0x70;
     private static final int ENTRY_BYTES = 1024;
-    // Replies take no memory from the budget, so they are small.
-    private static final int MAX_TRANSFER_BYTES = 16 << 10;
+    private static final int LOG_CHANGE_NOTICES = 1 << 31;
+    private static final int LOG_CHANGED = 0x70_f0_02;
     private static final long DEFAULT_KEEP_ALIVE_MS = 120_000;
     private static final AtomicInteger CONTROLLERS = new AtomicInteger();
 
-    private final QueueConnection connection;
     private final int id;
-    private final Supplier<List<HostOrder>> orders;
-    private final Map<UUID, Optional<Long>> proven;
-    private final long keepAliveMs;
-
-    private int configuration;
+    private final Supplier<CompletableFuture<List<String>>> subsystems;
     private List<String> listed = List.of();
+    private ByteBuf log = Unpooled.EMPTY_BUFFER;
+    // 0 until the host has read the log.
     private long generation;
+    private OptionalInt eventRequest = OptionalInt.empty();
+    private boolean wantsNotices;
+    // After a notice, the next comes only once the host has read the log.
+    private boolean masked;
 
     /**
-     * @param orders the present ones for this host and its address
-     * @param proven those whose secret it has
+     * @param subsystems the NQNs that the host may see now
      */
     DiscoveryQueue(
             QueueConnection connection,
             int id,
-            Supplier<List<HostOrder>> orders,
-            List<HostOrder> proven,
+            Supplier<CompletableFuture<List<String>>> subsystems,
             long keepAliveMs) {
-        this.connection = connection;
+        super(connection, keepAliveMs == 0 ? DEFAULT_KEEP_ALIVE_MS : keepAliveMs);
         this.id = id;
-        this.orders = orders;
-        this.proven =
-                proven.stream()
-                        .collect(Collectors.toMap(HostOrder::subsystem, HostOrder::secretsVersion));
-        this.keepAliveMs = keepAliveMs == 0 ? DEFAULT_KEEP_ALIVE_MS : keepAliveMs;
+        this.subsystems = subsystems;
     }
 
     static int nextControllerId() {
@@ -63,45 +55,40 @@ final class DiscoveryQueue implements Queue {
     }
 
     @Override
-    public void onCommand(Command command) {
-        command.takeData().release();
-        if (command.opcode == Command.FABRICS) {
-            property(command);
-        } else if ((configuration & AdminQueue.ENABLE) == 0) {
-            fail(command, Status.SEQUENCE_ERROR);
-        } else {
-            switch (command.opcode) {
-                case AdminQueue.KEEP_ALIVE -> succeed(command, 0);
-                case AdminQueue.IDENTIFY -> identify(command);
-                case AdminQueue.GET_LOG_PAGE -> logPage(command);
-                default -> fail(command, Status.INVALID_OPCODE);
-            }
+    void otherFeature(Command command, int feature, boolean sets) {
+        fail(command, Status.INVALID_FIELD);
+    }
+
+    @Override
+    boolean requestEvent(int commandId) {
+        if (eventRequest.isPresent()) {
+            return false;
+        }
+        eventRequest = OptionalInt.of(commandId);
+        return true;
+    }
+
+    @Override
+    void enableNotices(int bits) {
+        wantsNotices = (bits & LOG_CHANGE_NOTICES) != 0;
+    }
+
+    /** Only a host that stays connected sends these, every few seconds. */
+    @Override
+    void onKeepAlive() {
+        subsystems.get().thenAccept(now -> connection.onLoop(() -> noticeChange(now)));
+    }
+
+    private void noticeChange(List<String> now) {
+        if (wantsNotices && !masked && eventRequest.isPresent() && !now.equals(listed)) {
+            connection.answer(eventRequest.getAsInt(), Status.SUCCESS, LOG_CHANGED);
+            eventRequest = OptionalInt.empty();
+            masked = true;
         }
     }
 
-    private void property(Command command) {
-        if (command.isFabrics(AdminQueue.PROPERTY_GET)) {
-            int shutdown =
-                    (configuration & AdminQueue.SHUT_DOWN) == 0 ? 0 : AdminQueue.IS_SHUT_DOWN;
-            switch (command.dword11) {
-                case AdminQueue.CAPABILITIES -> succeed(command, AdminQueue.CAPABLE);
-                case AdminQueue.VERSION -> succeed(command, Identity.VERSION);
-                case AdminQueue.CONFIGURATION ->
-                        succeed(command, Integer.toUnsignedLong(configuration));
-                case AdminQueue.STATUS ->
-                        succeed(command, (configuration & AdminQueue.ENABLE) | shutdown);
-                default -> fail(command, Status.INVALID_FIELD);
-            }
-        } else if (command.isFabrics(AdminQueue.PROPERTY_SET)
-                && command.dword11 == AdminQueue.CONFIGURATION) {
-            configuration = command.dword12;
-            succeed(command, 0);
-        } else {
-            fail(command, Status.INVALID_FIELD);
-        }
-    }
-
-    private void identify(Command command) {
+    @Override
+    void identify(Command command) {
         Status form =
                 (command.dword10 & 0xff) == Identity.CONTROLLER
                         ? command.expectsData(Identity.BYTES)
@@ -114,67 +101,46 @@ final class DiscoveryQueue implements Queue {
         Identity.text(page, 4, 20, "discovery"); // SN
         Identity.text(page, 24, 40, "Mirach"); // MN
         Identity.text(page, 64, 8, "1"); // FR
-        page.setByte(77, Integer.numberOfTrailingZeros(MAX_TRANSFER_BYTES / 4096)); // MDTS
+        page.setByte(77, Integer.numberOfTrailingZeros(MAX_LOG_BYTES / 4096)); // MDTS
         page.setShortLE(78, id);
         page.setIntLE(80, Identity.VERSION);
+        page.setIntLE(92, LOG_CHANGE_NOTICES); // OAES
         page.setByte(111, 2); // CNTRLTYPE: discovery
         page.setByte(261, 0b100); // LPA: offsets
         page.setShortLE(320, 50); // KAS: 5 s
         page.setShortLE(514, Connecting.MAX_QUEUE_ENTRIES); // MAXCMD
         page.setIntLE(536, 1 | (1 << 20) | (1 << 21)); // SGLS: inline and transport data
         page.setCharSequence(768, NQN, StandardCharsets.US_ASCII);
-        connection.answer(command.id, page, () -> {});
-    }
-
-    private boolean isVisible(HostOrder order) {
-        return order.secretsVersion().isEmpty()
-                || order.secretsVersion().equals(proven.get(order.subsystem()));
+        send(command, page);
     }
 
     /** A host reads the log in parts, and starts over if the generation has changed meanwhile. */
-    private void logPage(Command command) {
-        long bytes = 4 * ((((command.dword11 & 0xffffL) << 16) | (command.dword10 >>> 16)) + 1);
-        int offset = command.dword12;
-        if (offset == 0 || generation == 0) {
-            List<String> now =
-                    orders.get().stream()
-                            .filter(this::isVisible)
-                            .map(HostOrder::subsystemNqn)
-                            .sorted()
-                            .toList();
-            generation += now.equals(listed) ? 0 : 1;
-            listed = now;
+    @Override
+    void logPage(Command command) {
+        if ((command.dword10 & 0xff) != DISCOVERY_LOG) {
+            fail(command, Status.INVALID_FIELD);
+        } else if (command.dword12 != 0 && generation > 0) {
+            sendLog(command, () -> log);
+        } else {
+            connection.after(
+                    subsystems.get(),
+                    now -> {
+                        generation += generation > 0 && now.equals(listed) ? 0 : 1;
+                        listed = now;
+                        log = buildLog();
+                        masked = false;
+                        sendLog(command, () -> log);
+                    });
         }
-        boolean inLog =
-                command.dword13 == 0
-                        && offset >= 0
-                        && offset % 4 == 0
-                        && offset <= ENTRY_BYTES * (1 + listed.size());
-        Status form =
-                (command.dword10 & 0xff) == DISCOVERY_LOG && inLog && bytes <= MAX_TRANSFER_BYTES
-                        ? command.expectsData(bytes)
-                        : Status.INVALID_FIELD;
-        if (form != Status.SUCCESS) {
-            fail(command, form);
-            return;
-        }
-        ByteBuf part = Unpooled.buffer();
-        for (int index = offset / ENTRY_BYTES;
-                (long) index * ENTRY_BYTES < offset + bytes;
-                index++) {
-            part.writeBytes(entry(index));
-        }
-        connection.answer(command.id, part.slice(offset % ENTRY_BYTES, (int) bytes), () -> {});
     }
 
-    /** The header comes first, and zeroes follow the last entry. */
-    private ByteBuf entry(int index) {
-        ByteBuf entry = Unpooled.wrappedBuffer(new byte[ENTRY_BYTES]);
-        if (index == 0) {
-            entry.setLongLE(0, generation).setLongLE(8, listed.size());
-        } else if (index <= listed.size()) {
-            InetSocketAddress local = connection.peer().local();
-            String address = NetUtil.toAddressString(local.getAddress());
+    private ByteBuf buildLog() {
+        ByteBuf page = Unpooled.wrappedBuffer(new byte[ENTRY_BYTES * (1 + listed.size())]);
+        page.setLongLE(0, generation).setLongLE(8, listed.size());
+        InetSocketAddress local = connection.peer().local();
+        String address = NetUtil.toAddressString(local.getAddress());
+        for (int index = 1; index <= listed.size(); index++) {
+            ByteBuf entry = page.slice(index * ENTRY_BYTES, ENTRY_BYTES);
             entry.setByte(0, 3); // TRTYPE: TCP
             entry.setByte(1, address.contains(":") ? 2 : 1); // ADRFAM
             entry.setByte(2, 2); // SUBTYPE: an NVM subsystem
@@ -185,20 +151,7 @@ final class DiscoveryQueue implements Queue {
             entry.setCharSequence(256, listed.get(index - 1), StandardCharsets.US_ASCII);
             Identity.text(entry, 512, 256, address); // TRADDR
         }
-        return entry;
-    }
-
-    private void succeed(Command command, long result) {
-        connection.answer(command.id, Status.SUCCESS, result);
-    }
-
-    private void fail(Command command, Status status) {
-        connection.answer(command.id, status, 0);
-    }
-
-    @Override
-    public long keepAliveMs() {
-        return keepAliveMs;
+        return page;
     }
 
     @Override

@@ -12,6 +12,7 @@ import java.time.Duration;
  * @param peerTimeout see {@link io.mirach.serving.TcpListeners#configure}
  * @param maxPooledBytes of the shared memory, for one connection
  * @param requireAuthentication whether to refuse the hosts of orders without secrets
+ * @param authenticateDiscovery whether discovery hides an order until its secret is proven
  */
 public record NvmeLimits(
         int maxConnections,
@@ -19,7 +20,8 @@ public record NvmeLimits(
         Duration stallTimeout,
         Duration peerTimeout,
         long maxPooledBytes,
-        boolean requireAuthentication) {
+        boolean requireAuthentication,
+        boolean authenticateDiscovery) {
     boolean allow(HostOrder order) {
         return !requireAuthentication || order.secretsVersion().isPresent();
     }

@@ -41,7 +41,8 @@ class AdvertisingTest {
                         List.of(),
                         Optional.empty(),
                         Optional.empty(),
-                        false);
+                        false,
+                        true);
         return Advertising.uris(config, addresses, false);
     }
 

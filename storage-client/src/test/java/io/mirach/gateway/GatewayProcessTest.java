@@ -64,7 +64,8 @@ class GatewayProcessTest {
                 List.of(),
                 Optional.empty(),
                 Optional.empty(),
-                false);
+                false,
+                true);
     }
 
     private void start(String... listen) {

@@ -79,4 +79,10 @@ class AdminCommandsTest {
         assertThat(log(4).page().getInt(0)).isOne();
         assertThat(log(4).page().getInt(0)).isZero();
     }
+
+    @Test
+    void noNamespacesAreListedAfterTheHighestIds() {
+        assertThat(admin.call(entry(0x06, 1, -3, 4096, 2)).status()).isZero();
+        assertThat(admin.call(entry(0x06, 1, -2, 4096, 2)).status()).isEqualTo(0x400b);
+    }
 }

@@ -40,6 +40,17 @@ class AdmissionTest {
         }
     }
 
+    /** The CSI plug-in's {@code OrderCheck} relies on this. */
+    @Test
+    void aConnectThatNamesAControllerTellsWhetherItsOrderIsGone() {
+        try (OneSubsystem target = new OneSubsystem()) {
+            assertThat(target.connecting(0, 0, false).answer().status()).isEqualTo(0x182);
+            RawHost asking = target.open(false).initialize();
+            asking.sendConnect(0, 0, "nqn.gone", HOST, 0);
+            assertThat(asking.answer().status()).isEqualTo(0x182 | DO_NOT_RETRY);
+        }
+    }
+
     @Test
     void plainTextIsForTheAddressesOfTheOrderAndNoLonger() {
         try (OneSubsystem target =

@@ -35,7 +35,7 @@ class AuthenticationTest {
     private final OneSubsystem target = secured(Duration.ofMinutes(1), false);
 
     private static OneSubsystem secured(Duration patience, boolean required) {
-        OneSubsystem made = new OneSubsystem(READ_WRITE, PLAIN, patience, 99, required);
+        OneSubsystem made = new OneSubsystem(READ_WRITE, PLAIN, patience, 99, required, true);
         made.secretsByVersion.put(1L, new HostSecrets(RIGHT, Optional.empty()));
         made.secretsByVersion.put(2L, new HostSecrets(OTHER, Optional.empty()));
         made.subsystem.follow(OPEN.withSecrets(1), OneSubsystem.SIZE_BYTES);
@@ -216,6 +216,40 @@ class AuthenticationTest {
         assertThat(listedTo(host)).containsExactly(NQN, open);
         assertThat(listedTo(discovering("nqn.other"))).containsExactly(foreign);
         assertThat(listedTo(discovering("nqn.unknown"))).isEmpty();
+    }
+
+    @Test
+    void aHostThatStaysIsToldOfANewOrderWithItsSecret() {
+        RawHost host = discovering(HOST);
+        assertThat(proves(host, DiscoveryQueue.NQN, RIGHT)).isTrue();
+        assertThat(listedTo(host)).containsExactly(NQN);
+        assertThat(host.call(entry(0x09, 3, 0, 0, 0x0b, 1 << 31)).status()).isZero();
+        host.send(entry(0x0c, 31, 0, 0));
+
+        target.secretsByVersion.put(3L, new HostSecrets(RIGHT, Optional.empty()));
+        String added = offer(HOST, "127.0.0.1", Optional.of(3L));
+        offer(HOST, "127.0.0.1", Optional.of(2L));
+
+        assertThat(host.call(entry(0x18, 4, 0, 0)).id()).isEqualTo(4);
+        assertThat(host.answer().result()).isEqualTo(0x70_f0_02);
+        assertThat(listedTo(host)).containsExactly(NQN, added);
+    }
+
+    @Test
+    void discoveryWithoutAuthenticationGivesNoAccess() {
+        try (OneSubsystem lenient =
+                new OneSubsystem(READ_WRITE, PLAIN, Duration.ofMinutes(1), 99, true, false)) {
+            lenient.secretsByVersion.putAll(target.secretsByVersion);
+            lenient.subsystem.follow(OPEN.withSecrets(1), OneSubsystem.SIZE_BYTES);
+            RawHost host = lenient.open(false).initialize();
+            host.sendConnect(0, 0xffff, DiscoveryQueue.NQN, HOST, 0);
+            host.answer();
+            assertThat(listedTo(host)).containsExactly(NQN);
+
+            RawHost admin = lenient.connecting(0, 0xffff, false);
+            admin.answer();
+            assertThat(enable(admin)).isEqualTo(0x191);
+        }
     }
 
     @Test

@@ -75,7 +75,7 @@ final class OneSubsystem implements AutoCloseable, Subsystem.Cluster, SubsystemC
     }
 
     OneSubsystem(Attachment.Mode mode, String listen, Duration patience, int connections) {
-        this(mode, listen, patience, connections, false);
+        this(mode, listen, patience, connections, false, true);
     }
 
     OneSubsystem(
@@ -83,7 +83,8 @@ final class OneSubsystem implements AutoCloseable, Subsystem.Cluster, SubsystemC
             String listen,
             Duration patience,
             int connections,
-            boolean requireAuthentication) {
+            boolean requireAuthentication,
+            boolean authenticateDiscovery) {
         subsystem =
                 new Subsystem(
                         new Subsystem.Names("db", NAMESPACE, "b"), order(mode), SIZE_BYTES, this);
@@ -94,7 +95,8 @@ final class OneSubsystem implements AutoCloseable, Subsystem.Cluster, SubsystemC
                         patience,
                         Duration.ofMinutes(1),
                         MEMORY_BYTES / 2,
-                        requireAuthentication);
+                        requireAuthentication,
+                        authenticateDiscovery);
         server = new NvmeServer(this, limits, budget, loops);
         address = server.listen(NvmeAddress.parse(listen));
     }

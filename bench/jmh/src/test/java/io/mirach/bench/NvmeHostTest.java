@@ -68,7 +68,7 @@ class NvmeHostTest {
     private final NvmeServer server =
             new NvmeServer(
                     cluster,
-                    new NvmeLimits(16, LIMIT, LIMIT, LIMIT, 4 << 20, false),
+                    new NvmeLimits(16, LIMIT, LIMIT, LIMIT, 4 << 20, false, true),
                     new MemoryBudget(1 << 20, 8 << 20),
                     targetLoops);
     private NvmeAddress address;
