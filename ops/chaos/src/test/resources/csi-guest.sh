@@ -16,7 +16,8 @@ cp -rL "$java/lib/server" "$java/lib/modules" "$java/lib/jvm.cfg" "$java/lib/tzd
 tar -C "$home" --exclude '*rocksdb*' --exclude 'ratis-*' -cf - bin conf lib | tar -C "$root/opt/mirach" -xf -
 cp -r "$state" "$root/state"
 for program in blkid losetup mount resize2fs socat stat umount unshare xfs_growfs; do
-  cp -L "$(command -v "$program")" "$root/opt/bin"
+  path=$(command -v "$program") || { echo "error: $program is not installed" >&2; exit 1; }
+  cp -L "$path" "$root/opt/bin"
 done
 for file in "$root"/opt/bin/* "$java/lib/server/libjvm.so" "$java/lib/libzip.so" "$home"/lib/native/*epoll_x86_64.so; do
   ldd "$file" | grep -o '/[^ ]*' | grep -v "^$java" | xargs -r cp -L --parents -t "$root"

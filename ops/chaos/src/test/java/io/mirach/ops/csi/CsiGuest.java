@@ -66,7 +66,7 @@ final class CsiGuest implements AutoCloseable {
     void prepare(int gatewayPort) throws IOException {
         answer("boot");
         run(
-                "ip link set lo up; insmod /loop.ko; mkdir /k; mount -t tmpfs none /k; /opt/bin/mount --make-shared /k");
+                "ip link set lo up; insmod /loop.ko; mkdir -p /k /run/udev; mount -t tmpfs none /k; /opt/bin/mount --make-shared /k");
         inBackground(
                 "/opt/bin/socat TCP-LISTEN:9000,fork,reuseaddr,nodelay UNIX:/csi.sock 2>/dev/null");
         inBackground(

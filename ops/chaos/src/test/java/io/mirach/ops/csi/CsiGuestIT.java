@@ -154,7 +154,7 @@ class CsiGuestIT {
         System.out.println(guest.run("cat /log; : >/log"));
         assertThat(
                         guest.run(
-                                "ls /sys/class/nvme; /opt/bin/losetup; find /k -mindepth 1 ! -name 'stage *'"))
+                                "ls /sys/class/nvme; /opt/bin/losetup; find /k /run/udev/mirach -mindepth 1 ! -name 'stage *'"))
                 .isEmpty();
     }
 
@@ -237,6 +237,8 @@ class CsiGuestIT {
                 "no file system");
         twice(claim.stage(), claim.publish("/k/a"), claim.publish("/k/ro").setReadonly(true));
         node.refuses(claim.publish("/k/a").setReadonly(true), ALREADY_EXISTS, "another way");
+        guest.run(
+                "cd /run/udev; grep mirach_guest rules.d/*.rules; test -f mirach/$(cat /sys/class/nvme/*/subsysnqn)");
         guest.run(
                 "mkswap /k/a; echo -n mine | dd of=/k/a conv=fsync; if echo -n evil | dd of=/k/ro conv=fsync; then false; fi");
         assertThat(guest.run("head -c 4 /k/a; head -c 4 /k/ro")).isEqualTo("minemine");
