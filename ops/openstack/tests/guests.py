@@ -5,7 +5,6 @@ import shlex
 import struct
 import subprocess
 import sys
-import zlib
 from pathlib import Path
 
 from cluster import await_true
@@ -83,51 +82,55 @@ class UdevHost(Guest):
         return super().run("export SYSTEMD_IGNORE_CHROOT=1; " + line)
 
 
-def lvm_label():
-    """Return the first two sectors of a physical volume."""
-    rest = (struct.pack("<I", 32) + b"LVM2 001" + b"a" * 32).ljust(492, b"\0")
-    return bytes(512) + b"LABELONE" + struct.pack("<QI", 1, zlib.crc32(rest, 0x0A685930) ^ 0xFFFFFFFF) + rest
-
-
-def test_udev_shows_lvm_no_disk_of_a_driver(cloud, tmp_path):
+def test_lvm_activates_nothing_on_a_disk_of_a_driver(cloud, tmp_path):
     volume, who = cloud.volume(), connector("compute-1")
     data = cloud.attach(volume, who)
     port = data["portals"][0][1]
-    (tmp_path / "label").write_bytes(lvm_label())
-    table = struct.pack("<450xB3xII48xH", 0x8E, 8, 16384, 0xAA55)
-    (tmp_path / "table").write_bytes(table.ljust(4096, b"\0") + lvm_label())
+    (tmp_path / "table").write_bytes(struct.pack("<450xB3xII48xH", 0x8E, 2048, 65536, 0xAA55).ljust(4096, b"\0"))
     files = {
         "table": tmp_path / "table",
-        "label": tmp_path / "label",
-        "loop.ko": module("loop", tmp_path),
+        **{f"{name}.ko": module(name, tmp_path) for name in ("loop", "dm-mod")},
         f"etc/udev/rules.d/{RULES}": OPS / "openstack" / RULES,
         f"etc/udev/rules.d/{GUEST_RULES}": OPS / "src/main/resources" / GUEST_RULES,
     }
     with image(files) as folder, UdevHost(folder, tmp_path / "console") as host:
 
-        def types(*disks):
-            host.run("udevadm trigger --action=add --settle " + " ".join(f"/sys/class/block/{d}" for d in disks))
-            return {host.run(f"udevadm info -q property --property=ID_FS_TYPE --value /dev/{d} | cat") for d in disks}
+        def make_group(disk):
+            host.run(f"vgcreate guest /dev/{disk}; lvcreate -an -Zn -l1 guest")
+
+        def activates(event):
+            """Run the commands on a host that has not seen the group yet."""
+            host.run("udevadm settle; dmsetup remove_all; rm -rf /run/lvm/*")
+            active = "guest-lvol0" in host.run(f"{event}; udevadm settle; dmsetup ls")
+            host.run("dmsetup remove_all; udevadm settle")
+            return active
 
         host.boot()
         host.forward(port)
         names = f"nqn={data['target_nqn']},hostnqn={who['nqn']},hostid={volume.id}"
-        host.run(f"echo transport=tcp,traddr=127.0.0.1,trsvcid={port},{names} >/dev/nvme-fabrics")
-        host.run("udevadm wait /dev/nvme0n1; dd if=/label of=/dev/nvme0n1 conv=fsync")
-        assert types("nvme0n1") == {"mirach_guest"}
+        connect = f"echo transport=tcp,traddr=127.0.0.1,trsvcid={port},{names} >/dev/nvme-fabrics"
+        connect += "; udevadm wait /dev/nvme0n1"
+        reconnect = f"nvme disconnect-all; udevadm settle; {connect}"
+        host.run(f"busybox insmod /loop.ko; busybox insmod /dm-mod.ko; mkdir /run/udev/mirach; {connect}")
+        make_group("nvme0n1")
+        assert not activates(reconnect), "Cinder"
 
-        host.run(f"rm /etc/udev/rules.d/{RULES}; udevadm control --reload; mkdir /run/udev/mirach")
+        host.run(f"rm /etc/udev/rules.d/{RULES}; udevadm control --reload")
+        assert activates(reconnect), "a plain mapping"
         # As the kubelet does for a raw volume, which may be a read-only loop device itself.
-        host.run("busybox insmod /loop.ko; touch /raw; mount --bind /dev/nvme0n1 /raw")
-        host.run("losetup /dev/loop0 /raw; losetup /dev/loop1 /dev/loop0")
-        assert types("nvme0n1", "loop0", "loop1") == {"LVM2_member"}
-        host.run(f"touch /run/udev/mirach/{data['target_nqn']}")
-        assert types("nvme0n1", "loop0", "loop1") == {"mirach_guest"}
+        loops = "touch /raw; mount --bind /dev/nvme0n1 /raw; losetup /dev/loop0 /raw; losetup /dev/loop1 /dev/loop0"
+        no_loops = "losetup -d /dev/loop1; losetup -d /dev/loop0; udevadm settle; umount /raw"
+        assert activates(loops)
+        host.run(f"{no_loops}; touch /run/udev/mirach/{data['target_nqn']}")
+        assert not activates(f"{reconnect}; {loops}"), "CSI"
 
-        host.run("losetup -d /dev/loop1; losetup -d /dev/loop0; rm /run/udev/mirach/*")
-        host.run("dd if=/table of=/dev/nvme0n1 conv=fsync; udevadm settle")
-        host.run("flock /dev/nvme0n1 blockdev --rereadpt /dev/nvme0n1; udevadm settle")
-        assert types("nvme0n1p1") == {"LVM2_member"}
+        host.run(f"{no_loops}; rm /run/udev/mirach/*; dd if=/table of=/dev/nvme0n1 conv=fsync; udevadm settle")
+        host.run(f"{reconnect}; udevadm settle")
+        make_group("nvme0n1p1")
+        assert activates(reconnect)
         host.run(f"touch '/run/udev/mirach/Mirach {volume.name[:33]}'")
-        assert types("nvme0n1p1") == {"mirach_guest"}
-        host.run("test -b /dev/mirach-guest/nvme0n1p1")
+        assert not activates(reconnect), "Proxmox"
+
+        assert activates("vgchange -ay")
+        host.run("""echo 'devices { global_filter = [ "r|^/dev/mirach-guest/|" ] }' >/etc/lvm/lvm.conf""")
+        assert not activates("vgchange -ay"), "the manual's filter"

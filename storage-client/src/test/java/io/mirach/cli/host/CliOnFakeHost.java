@@ -1,6 +1,5 @@
 package io.mirach.cli.host;
 
-
 import io.mirach.admin.ClusterView;
 import io.mirach.admin.FakeAdminServer;
 import io.mirach.admin.GatewayView;
