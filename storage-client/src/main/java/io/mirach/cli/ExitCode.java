@@ -80,6 +80,7 @@ public enum ExitCode {
                     CONFLICT,
                     PRECONDITION_FAILED,
                     STALE_REVISION,
+                    RESERVATION_CONFLICT,
                     FORBIDDEN,
                     UNAUTHENTICATED,
                     WRONG_CLUSTER ->

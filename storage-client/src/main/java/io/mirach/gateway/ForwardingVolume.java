@@ -2,6 +2,8 @@ package io.mirach.gateway;
 
 import io.mirach.client.Turns;
 import io.mirach.client.VolumeIo;
+import io.mirach.model.Reservations;
+import io.mirach.protocol.cluster.ReservationChange;
 import io.netty.buffer.ByteBuf;
 import java.util.concurrent.CompletableFuture;
 
@@ -84,6 +86,16 @@ abstract class ForwardingVolume implements VolumeIo {
     @Override
     public CompletableFuture<Changes> ownBlocks(long offsetBytes, long lengthBytes, int maxRuns) {
         return volume.ownBlocks(offsetBytes, lengthBytes, maxRuns);
+    }
+
+    @Override
+    public CompletableFuture<Reservations> reservations() {
+        return volume.reservations();
+    }
+
+    @Override
+    public CompletableFuture<Void> reserve(ReservationChange change) {
+        return volume.reserve(change);
     }
 
     @Override

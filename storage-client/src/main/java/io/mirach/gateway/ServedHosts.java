@@ -80,10 +80,11 @@ final class ServedHosts implements SubsystemCatalog {
             for (HostOrder order : access.hostsAt(gateway).toList()) {
                 Volume volume = image.volumes().find(order.volume()).orElseThrow();
                 ordered.add(order.subsystemNqn());
-                subsystems
-                        .computeIfAbsent(
-                                order.subsystemNqn(), nqn -> subsystem(image, volume, order))
-                        .follow(order, volume.sizeBytes());
+                Subsystem served =
+                        subsystems.computeIfAbsent(
+                                order.subsystemNqn(), nqn -> subsystem(image, volume, order));
+                served.follow(order, volume.sizeBytes());
+                served.follow(access.reservationState());
             }
         }
         secrets.keySet().retainAll(ordered);

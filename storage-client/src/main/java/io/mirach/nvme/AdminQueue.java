@@ -12,6 +12,8 @@ final class AdminQueue extends AdminCommands {
 
     private static final int QUEUE_COUNT = 0x07;
     private static final int HOST_IDENTIFIER = 0x81;
+    private static final int RESERVATION_MASK = 0x82;
+    private static final int RESERVATION_PERSISTENCE = 0x83;
 
     private static final int RETAIN_EVENT = 1 << 15;
 
@@ -70,6 +72,8 @@ final class AdminQueue extends AdminCommands {
                 }
             }
             case HOST_IDENTIFIER -> hostIdentifier(command, sets);
+            case RESERVATION_MASK, RESERVATION_PERSISTENCE ->
+                    reservationFeature(command, feature, sets);
             default -> {
                 OptionalInt result =
                         sets
@@ -79,6 +83,21 @@ final class AdminQueue extends AdminCommands {
                         value -> succeed(command, Integer.toUnsignedLong(value)),
                         () -> fail(command, Status.INVALID_FIELD));
             }
+        }
+    }
+
+    private void reservationFeature(Command command, int feature, boolean sets) {
+        if (!subsystem.hasReservations()) {
+            fail(command, Status.INVALID_FIELD);
+        } else if (feature == RESERVATION_MASK) {
+            if (sets) {
+                controller.reservationLog.setMask(command.dword11);
+            }
+            succeed(command, controller.reservationLog.mask());
+        } else if (sets && (command.dword11 & 1) == 0) {
+            fail(command, Status.FEATURE_NOT_CHANGEABLE);
+        } else {
+            succeed(command, 1);
         }
     }
 
@@ -142,6 +161,7 @@ final class AdminQueue extends AdminCommands {
             case LogPages.ERRORS -> sendLog(command, LogPages::errors);
             case LogPages.FIRMWARE -> sendLog(command, LogPages::firmware);
             case LogPages.HEALTH -> sendLog(command, () -> LogPages.health(subsystem.traffic));
+            case LogPages.RESERVATIONS -> sendLog(command, controller.reservationLog::take);
             case LogPages.CHANGED_NAMESPACES -> {
                 boolean retain = (command.dword10 & RETAIN_EVENT) != 0;
                 sendLog(

@@ -29,7 +29,12 @@ final class BlockCommands {
 
     /** SUCCESS if it may be started. */
     static Status judge(Command command, Subsystem subsystem) {
-        if (!changes(command) && command.opcode != READ && command.opcode != FLUSH) {
+        boolean reserves = ReservationCommands.includes(command);
+        boolean known =
+                reserves
+                        ? subsystem.hasReservations()
+                        : changes(command) || command.opcode == READ || command.opcode == FLUSH;
+        if (!known) {
             return Status.INVALID_OPCODE;
         }
         if (command.fused) {
@@ -41,6 +46,9 @@ final class BlockCommands {
         }
         if (changes(command) && subsystem.isReadOnly()) {
             return Status.WRITE_PROTECTED;
+        }
+        if (reserves) {
+            return ReservationCommands.form(command);
         }
         Status form = form(command);
         boolean hasRange = command.opcode != FLUSH && command.opcode != DATASET_MANAGEMENT;
@@ -95,7 +103,9 @@ final class BlockCommands {
     }
 
     static boolean bringsData(Command command) {
-        return command.opcode == WRITE || command.opcode == DATASET_MANAGEMENT;
+        return command.opcode == WRITE
+                || command.opcode == DATASET_MANAGEMENT
+                || ReservationCommands.changes(command);
     }
 
     /** Whether its data has to be asked for. */
@@ -108,21 +118,23 @@ final class BlockCommands {
         @Override
         public long memoryBytes(Command command) {
             return switch (command.opcode) {
-                case READ, WRITE -> command.lengthBytes;
+                case FLUSH -> 0;
                 case WRITE_ZEROES ->
                         Reservation.bytesForRange(sectors(command) * Identity.SECTOR_BYTES);
                 case DATASET_MANAGEMENT ->
                         Math.min(
                                 MAX_DISCARD_BYTES,
                                 ranges(command) * bytesPerRange(command.data(), ranges(command)));
-                default -> 0;
+                default -> command.lengthBytes;
             };
         }
 
         @Override
         public Turns turns(Command command) {
             VolumeIo volume = controller.volume();
-            if (volume == null || command.opcode == FLUSH) {
+            if (volume == null
+                    || command.opcode == FLUSH
+                    || ReservationCommands.includes(command)) {
                 return Turns.UNLIMITED;
             }
             return command.opcode == READ ? volume.readTurns() : volume.writeTurns();
@@ -152,7 +164,8 @@ final class BlockCommands {
      * @return completes when nothing of it is on its way any more: with the data of a read, which
      *     the caller owns, or with null
      */
-    static CompletableFuture<?> start(Command command, VolumeIo volume, Traffic traffic) {
+    static CompletableFuture<?> start(Command command, VolumeIo volume, Controller controller) {
+        Traffic traffic = controller.subsystem.traffic;
         long offsetBytes = firstSector(command) * Identity.SECTOR_BYTES;
         switch (command.opcode) {
             case READ -> {
@@ -180,9 +193,11 @@ final class BlockCommands {
                     ranges.release();
                 }
             }
+            case FLUSH -> {
+                return volume.flush();
+            }
             default -> {
-                // What was answered is durable.
-                return CompletableFuture.completedFuture(null);
+                return ReservationCommands.start(command, volume, controller.hostId);
             }
         }
     }

@@ -29,12 +29,13 @@ final class Controller {
     /** What the host is told of by an answer to its Asynchronous Event Request. */
     enum Notice {
         PATH_CHANGED(1 << 11, 0x0c_03_02),
-        NAMESPACE_CHANGED(1 << 8, 0x04_00_02);
+        NAMESPACE_CHANGED(1 << 8, 0x04_00_02),
+        RESERVATION_CHANGED(0, 0x80_00_06);
 
-        /** In the features that the host sets, and in those that are offered. */
+        /** In the features that the host sets, and in those that are offered; 0 if always on. */
         final int bit;
 
-        /** The log page to read, the event, and that it is a notice. */
+        /** The log page to read, the event, and its type. */
         final int result;
 
         Notice(int bit, int result) {
@@ -49,6 +50,7 @@ final class Controller {
     final int id;
     final UUID hostId;
     final Requester requester = new Requester();
+    final ReservationLog reservationLog = new ReservationLog();
     private final QueueConnection admin;
     private final Map<Integer, IoQueue> queues = new HashMap<>();
     private final Set<Notice> due = EnumSet.noneOf(Notice.class);
@@ -238,7 +240,7 @@ final class Controller {
     private void tellWhatIsDue() {
         for (Notice notice : Notice.values()) {
             if (eventRequest != NO_REQUEST
-                    && (enabledNotices & notice.bit) != 0
+                    && (enabledNotices & notice.bit) == notice.bit
                     && due.remove(notice)) {
                 admin.answerSoon(eventRequest, notice.result);
                 eventRequest = NO_REQUEST;

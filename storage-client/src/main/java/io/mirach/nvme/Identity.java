@@ -61,7 +61,8 @@ final class Identity {
         page.setByte(513, 0x44); // CQES
         page.setShortLE(514, Connecting.MAX_QUEUE_ENTRIES); // MAXCMD
         page.setIntLE(516, 1); // NN
-        page.setShortLE(520, 0b1100); // ONCS: Dataset Management, Write Zeroes
+        // ONCS: reservations, Write Zeroes, Dataset Management.
+        page.setShortLE(520, subsystem.hasReservations() ? 0b10_1100 : 0b1100);
         page.setByte(525, 0b110); // VWC: no cache, since every answered write is durable
         page.setIntLE(536, 1 | (1 << 20) | (1 << 21)); // SGLS: inline and transport data
         page.setIntLE(540, 1); // MNAN
@@ -85,6 +86,7 @@ final class Identity {
         }
         page.setByte(24, 0b1_0010); // NSFEAT: atomic and preferred sizes
         page.setByte(30, 1); // NMIC: shared by controllers
+        page.setByte(31, subsystem.hasReservations() ? 0xff : 0); // RESCAP: all types, persistent
         page.setByte(33, 0b1001); // DLFEAT: holes read as zeroes, and Write Zeroes makes them
         // NAWUN, NAWUPF, NABSN, NABSPF; NPWG, NPWA, NPDG, NPDA: one block, counted from 0.
         for (int index : new int[] {34, 36, 40, 44, 64, 66, 68, 70}) {

@@ -179,7 +179,7 @@ final class IoQueue implements Queue {
         }
         CompletableFuture<?> outcome;
         try {
-            outcome = BlockCommands.start(command, volume, controller.subsystem.traffic);
+            outcome = BlockCommands.start(command, volume, controller);
         } catch (RuntimeException failure) {
             outcome = CompletableFuture.failedFuture(failure);
         }

@@ -11,6 +11,7 @@ final class LogPages {
     static final int FIRMWARE = 0x03;
     static final int CHANGED_NAMESPACES = 0x04;
     static final int PATHS = 0x0c;
+    static final int RESERVATIONS = 0x80;
 
     private static final long DATA_UNIT_BYTES = 512_000;
 

@@ -12,12 +12,15 @@ public enum Status {
     SEQUENCE_ERROR(0x00c, false),
     INVALID_DATA_LENGTH(0x00f, true),
     INVALID_DESCRIPTOR(0x011, true),
+    HOST_ID_FORMAT(0x018, true),
     WRITE_PROTECTED(0x020, true),
     TRANSIENT_TRANSPORT_ERROR(0x022, false),
     OUT_OF_RANGE(0x080, true),
     CAPACITY_EXCEEDED(0x081, true),
+    RESERVATION_CONFLICT(0x083, true),
     TOO_MANY_EVENT_REQUESTS(0x105, true),
     FEATURE_NOT_SAVEABLE(0x10d, true),
+    FEATURE_NOT_CHANGEABLE(0x10e, true),
     INCOMPATIBLE_FORMAT(0x180, false),
     INVALID_CONNECT(0x182, false),
     /** Linux 6.12 removes the disk at this, so only the meta leader's word leads to it. */
@@ -45,6 +48,8 @@ public enum Status {
             case OK -> SUCCESS;
             case NO_SPACE -> CAPACITY_EXCEEDED;
             case OUT_OF_RANGE -> OUT_OF_RANGE;
+            case RESERVATION_CONFLICT -> RESERVATION_CONFLICT;
+            case INVALID_ARGUMENT -> INVALID_FIELD;
             case READ_ONLY -> WRITE_PROTECTED;
             case CHECKSUM_MISMATCH, DAMAGED_BLOCK, BLOCK_LOST -> changes ? WRITE_FAULT : READ_ERROR;
             case FENCED, NOT_ATTACHED, FORBIDDEN, UNAUTHENTICATED, NO_SUCH_VOLUME -> INACCESSIBLE;

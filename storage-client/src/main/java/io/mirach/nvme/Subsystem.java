@@ -4,6 +4,8 @@ import io.mirach.client.VolumeIo;
 import io.mirach.model.Attachment;
 import io.mirach.model.HostOrder;
 import io.mirach.model.PathState;
+import io.mirach.model.ReservationState;
+import io.mirach.model.Reservations;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.FutureFailure;
 import io.mirach.protocol.MirachException;
@@ -61,6 +63,7 @@ public final class Subsystem {
     // At most one for each pair of addresses. Only the active one can be bound.
     private final List<Controller> controllers = new CopyOnWriteArrayList<>();
     private @Nullable Controller active;
+    private Reservations reservations = Reservations.NONE;
     private long bindings;
     private CompletableFuture<Void> settled = CompletableFuture.completedFuture(null);
     private PathState state = PathState.NON_OPTIMIZED;
@@ -94,6 +97,10 @@ public final class Subsystem {
         return order.mode() == Attachment.Mode.READ_ONLY;
     }
 
+    boolean hasReservations() {
+        return order.mode() != Attachment.Mode.READ_WRITE;
+    }
+
     public synchronized PathState state() {
         return state;
     }
@@ -115,6 +122,16 @@ public final class Subsystem {
             }
         }
         look();
+    }
+
+    /** Notifies the host of what others have done to its reservation. */
+    public synchronized void follow(ReservationState now) {
+        for (Controller controller : controllers) {
+            if (controller.reservationLog.add(reservations, now, order.host())) {
+                controller.notice(Controller.Notice.RESERVATION_CHANGED);
+            }
+        }
+        reservations = now.current();
     }
 
     /** Does what is due by now. To be called a few times a second. */

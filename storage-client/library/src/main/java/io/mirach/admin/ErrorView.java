@@ -68,6 +68,7 @@ public record ErrorView(String code, String detail, String remedy) {
                     HAS_CLONES,
                     SNAPSHOT_PROTECTED,
                     VOLUME_IN_USE,
+                    RESERVATION_CONFLICT,
                     CONFLICT,
                     ALREADY_INITIALISED,
                     NOT_INITIALISED,

@@ -36,6 +36,7 @@ import java.util.stream.Stream;
  * @param pool where it lies
  * @param revision changes whenever an order or attachment comes or goes, and with each rollback;
  *     empty below level 4
+ * @param reservations empty unless an NVMe host is registered
  */
 @JsonDeserialize(using = OptionsReader.class)
 public record VolumeView(
@@ -58,7 +59,8 @@ public record VolumeView(
         Optional<ParentView> parent,
         List<HostOrderView> hosts,
         String pool,
-        Optional<String> revision) {
+        Optional<String> revision,
+        Optional<ReservationsView> reservations) {
     public VolumeView {
         Objects.requireNonNull(options, "options");
         Objects.requireNonNull(name, "name");
@@ -75,6 +77,7 @@ public record VolumeView(
         hosts = hosts == null ? List.of() : List.copyOf(hosts);
         pool = Objects.requireNonNullElse(pool, Pool.DEFAULT);
         revision = Objects.requireNonNullElse(revision, Optional.empty());
+        reservations = Objects.requireNonNullElse(reservations, Optional.empty());
     }
 
     /** In the default pool, without host orders and revision. */
@@ -119,7 +122,7 @@ public record VolumeView(
                 Optional.empty());
     }
 
-    /** With no other option than strict reads. */
+    /** With no other option than strict reads, and without reservations. */
     public VolumeView(
             long id,
             String name,
@@ -161,7 +164,8 @@ public record VolumeView(
                 parent,
                 hosts,
                 pool,
-                revision);
+                revision,
+                Optional.empty());
     }
 
     public boolean strictReads() {

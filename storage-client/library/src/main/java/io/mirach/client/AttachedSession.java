@@ -38,6 +38,10 @@ final class AttachedSession extends VolumeSession implements AttachedVolume {
         life.onLimits(this::limit);
     }
 
+    AttachmentLife life() {
+        return life;
+    }
+
     VolumeId volumeId() {
         return life.attachment().volume();
     }

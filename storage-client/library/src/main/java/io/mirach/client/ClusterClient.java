@@ -220,6 +220,24 @@ final class ClusterClient implements MirachClient {
 
     @Override
     public CompletableFuture<AttachedVolume> takeOver(HostOrder order, Optional<Epoch> replaces) {
+        if (order.mode() == Attachment.Mode.READ_WRITE) {
+            return nextEpoch(order, replaces).thenApply(session -> session);
+        }
+        Duration patience = HostEpochs.PATIENCE;
+        HostEpochs.Leader leader =
+                new HostEpochs.Leader(
+                        () -> leadersImage(MapScope.TOPOLOGY, patience),
+                        epoch -> nextEpoch(order, Optional.of(epoch)),
+                        request ->
+                                meta(Opcode.RESERVE, request, patience, NEWEST_MAP_TIMEOUT)
+                                        .thenAccept(ByteBuf::release));
+        return nextEpoch(order, replaces)
+                .thenApply(first -> new HostEpochs(first, map, leader, timer))
+                .thenApply(epochs -> new ReservableVolume(epochs, new Requester()));
+    }
+
+    private CompletableFuture<AttachedSession> nextEpoch(
+            HostOrder order, Optional<Epoch> replaces) {
         TakeOver request =
                 new TakeOver(
                         order.volume(),
@@ -230,7 +248,7 @@ final class ClusterClient implements MirachClient {
                         config.ownerSecret(),
                         place,
                         ClusterLevel.TOLD);
-        return granted(Opcode.TAKE_OVER, request).thenApply(session -> session);
+        return granted(Opcode.TAKE_OVER, request);
     }
 
     @Override
@@ -277,12 +295,12 @@ final class ClusterClient implements MirachClient {
                 .thenApply(image -> open(attachment, image));
     }
 
-    private static Throwable asOurs(Throwable failure) {
+    static Throwable asOurs(Throwable failure) {
         Throwable cause = FutureFailure.cause(failure);
         return cause instanceof TimeoutException
                 ? new MirachException(
                         ErrorCode.TIMEOUT,
-                        "the cluster map that names the attachment has not come yet",
+                        "the cluster map that confirms the change has not come yet",
                         cause)
                 : cause;
     }

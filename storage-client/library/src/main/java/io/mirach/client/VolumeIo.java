@@ -1,8 +1,10 @@
 package io.mirach.client;
 
 import io.mirach.model.BlockRange;
+import io.mirach.model.Reservations;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.cluster.ReservationChange;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -118,6 +120,28 @@ public interface VolumeIo {
     default CompletableFuture<Changes> ownBlocks(long offsetBytes, long lengthBytes, int maxRuns) {
         return allocation(offsetBytes, lengthBytes, maxRuns)
                 .thenApply(told -> new Changes(told.coveredEndBlock(), told.allocated()));
+    }
+
+    /**
+     * The reservations in force. Only for what {@link MirachClient#takeOver} gave for a host that
+     * is not exclusive.
+     */
+    default CompletableFuture<Reservations> reservations() {
+        return notShared();
+    }
+
+    /**
+     * Changes them for the host of a shared mapping. Once complete, no write lands that the change
+     * excludes.
+     */
+    default CompletableFuture<Void> reserve(ReservationChange change) {
+        return notShared();
+    }
+
+    private static <T> CompletableFuture<T> notShared() {
+        return CompletableFuture.failedFuture(
+                new MirachException(
+                        ErrorCode.INVALID_ARGUMENT, "reservations need a shared host mapping"));
     }
 
     /** Completes when this ends: normally when its user ends it, else exceptionally. */

@@ -62,6 +62,9 @@ public record ClusterLevel(int inForce, int required) {
     /** From here on, host orders can have secrets. */
     public static final int HOST_SECRETS = 5;
 
+    /** From here on, hosts can make persistent reservations. */
+    public static final int RESERVATIONS = 5;
+
     /** From this level on a volume's step is refused if a recovery precedes it in the log. */
     public static final int RECOVERY_GUARD = 5;
 

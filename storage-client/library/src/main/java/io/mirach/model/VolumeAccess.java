@@ -25,6 +25,7 @@ import java.util.stream.Stream;
  * @param taken the last few that were taken from their holders and are admitted nowhere any more,
  *     the oldest first: so that the holders learn why
  * @param hosts by host, at most one each
+ * @param reservations empty until a host registers; they outlast host orders
  */
 public record VolumeAccess(
         VolumeId volume,
@@ -35,7 +36,8 @@ public record VolumeAccess(
         Optional<Migration> migration,
         List<Attachment> taken,
         @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
-                List<HostOrder> hosts) {
+                List<HostOrder> hosts,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ReservationState> reservations) {
     private static final int TAKEN_KEPT = 4;
 
     public VolumeAccess {
@@ -45,6 +47,28 @@ public record VolumeAccess(
         taken = List.copyOf(taken);
         exports = exports.stream().sorted(Comparator.comparing(Export::gateway)).toList();
         hosts = hosts.stream().sorted(Comparator.comparing(HostOrder::host)).toList();
+    }
+
+    /** Without reservations. */
+    public VolumeAccess(
+            VolumeId volume,
+            long admissionVersion,
+            boolean admitted,
+            List<Attachment> attachments,
+            List<Export> exports,
+            Optional<Migration> migration,
+            List<Attachment> taken,
+            List<HostOrder> hosts) {
+        this(
+                volume,
+                admissionVersion,
+                admitted,
+                attachments,
+                exports,
+                migration,
+                taken,
+                hosts,
+                Optional.empty());
     }
 
     /** Without host orders. */
@@ -62,7 +86,15 @@ public record VolumeAccess(
     /** Nobody uses the volume. */
     public static VolumeAccess none(VolumeId volume) {
         return new VolumeAccess(
-                volume, 0, true, List.of(), List.of(), Optional.empty(), List.of(), List.of());
+                volume,
+                0,
+                true,
+                List.of(),
+                List.of(),
+                Optional.empty(),
+                List.of(),
+                List.of(),
+                Optional.empty());
     }
 
     /** Whether nothing needs to be remembered. */
@@ -71,6 +103,7 @@ public record VolumeAccess(
                 && attachments.isEmpty()
                 && exports.isEmpty()
                 && hosts.isEmpty()
+                && reservations.isEmpty()
                 && migration.isEmpty()
                 && taken.isEmpty();
     }
@@ -133,7 +166,15 @@ public record VolumeAccess(
 
     public VolumeAccess withAttachments(List<Attachment> changed) {
         return new VolumeAccess(
-                volume, admissionVersion, admitted, changed, exports, migration, taken, hosts);
+                volume,
+                admissionVersion,
+                admitted,
+                changed,
+                exports,
+                migration,
+                taken,
+                hosts,
+                reservations);
     }
 
     /** With the attachments of which it holds on their way out, for that reason. */
@@ -156,7 +197,8 @@ public record VolumeAccess(
                 exports,
                 migration,
                 taken.stream().filter(a -> !a.gateway().equals(gateway)).toList(),
-                hosts);
+                hosts,
+                reservations);
     }
 
     /** In place of the gateway's order so far. */
@@ -174,7 +216,15 @@ public record VolumeAccess(
 
     private VolumeAccess withExports(List<Export> changed) {
         return new VolumeAccess(
-                volume, admissionVersion, admitted, attachments, changed, migration, taken, hosts);
+                volume,
+                admissionVersion,
+                admitted,
+                attachments,
+                changed,
+                migration,
+                taken,
+                hosts,
+                reservations);
     }
 
     /** In place of that host's order so far. */
@@ -210,7 +260,8 @@ public record VolumeAccess(
                         exports,
                         migration,
                         taken,
-                        changed.toList());
+                        changed.toList(),
+                        reservations);
         return next.releasing(
                 a ->
                         a.nqn().isPresent()
@@ -219,15 +270,48 @@ public record VolumeAccess(
                 "");
     }
 
+    public ReservationState reservationState() {
+        return reservations.orElse(ReservationState.INITIAL);
+    }
+
+    public VolumeAccess withReservations(Optional<ReservationState> changed) {
+        return new VolumeAccess(
+                volume,
+                admissionVersion,
+                admitted,
+                attachments,
+                exports,
+                migration,
+                taken,
+                hosts,
+                changed);
+    }
+
     public VolumeAccess withMigration(Optional<Migration> changed) {
         return new VolumeAccess(
-                volume, admissionVersion, admitted, attachments, exports, changed, taken, hosts);
+                volume,
+                admissionVersion,
+                admitted,
+                attachments,
+                exports,
+                changed,
+                taken,
+                hosts,
+                reservations);
     }
 
     /** With a set of epochs that the placement groups have yet to admit. */
     public VolumeAccess toAdmit(long version) {
         return new VolumeAccess(
-                volume, version, false, attachments, exports, migration, taken, hosts);
+                volume,
+                version,
+                false,
+                attachments,
+                exports,
+                migration,
+                taken,
+                hosts,
+                reservations);
     }
 
     /** Every placement group has the set: what was pending is live, what was revoked is gone. */
@@ -245,6 +329,7 @@ public record VolumeAccess(
                 exports,
                 migration,
                 all.subList(Math.max(0, all.size() - TAKEN_KEPT), all.size()),
-                hosts);
+                hosts,
+                reservations);
     }
 }

@@ -52,6 +52,8 @@ public enum ErrorCode {
     HAS_CLONES(36, Handling.FAIL),
     /** The snapshot is protected, and must not be deleted. */
     SNAPSHOT_PROTECTED(37, Handling.FAIL),
+    /** An NVMe reservation excludes the host, or it has named a wrong key. */
+    RESERVATION_CONFLICT(38, Handling.FAIL),
 
     CHECKSUM_MISMATCH(40, Handling.FAIL),
     /** This replica's copy is damaged; another replica can answer once it leads. */

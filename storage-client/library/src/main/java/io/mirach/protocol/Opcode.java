@@ -32,6 +32,8 @@ public enum Opcode {
     TAKE_OVER(40, Permission.OFFER),
     /** A gateway of a host order asks for that order's secrets. */
     GET_HOST_SECRETS(41, Permission.OFFER),
+    /** A gateway passes on a host's reservation command. */
+    RESERVE(42, Permission.OFFER),
 
     /** A node's heartbeat to the meta leader. */
     HEARTBEAT(48, Permission.REPLICATE),

@@ -23,7 +23,7 @@ class WireNumbersTest {
                                 + " VOLUME_NOT_READY=27 OUT_OF_RANGE=28 READ_ONLY=29 NO_SUCH_SNAPSHOT=30"
                                 + " SNAPSHOT_EXISTS=31 SNAPSHOT_NOT_READY=32 SNAPSHOT_ABORTED=33"
                                 + " TOO_MANY_SNAPSHOTS=34 HAS_SNAPSHOTS=35 HAS_CLONES=36"
-                                + " SNAPSHOT_PROTECTED=37"
+                                + " SNAPSHOT_PROTECTED=37 RESERVATION_CONFLICT=38"
                                 + " CHECKSUM_MISMATCH=40 DAMAGED_BLOCK=41 NO_SPACE=42 BLOCK_LOST=43 WOULD_SHRINK=50"
                                 + " OVER_QUOTA=51 NO_SUCH_PROJECT=52"
                                 + " NOT_INITIALISED=60 ALREADY_INITIALISED=61 WRONG_CLUSTER=62"
@@ -48,7 +48,7 @@ class WireNumbersTest {
         assertThat(numbers)
                 .isEqualTo(
                         "HELLO=1 PING=2 WRITE=16 ZERO=17 READ=18 BLOCK_STATUS=19 GET_MAP=32"
-                                + " REGISTER_GATEWAY=33 ATTACH=34 DETACH=35 RENEW_ATTACHMENTS=36 GET_HEADS=37 GET_TRUST=38 CERTIFY=39 TAKE_OVER=40 GET_HOST_SECRETS=41 HEARTBEAT=48"
+                                + " REGISTER_GATEWAY=33 ATTACH=34 DETACH=35 RENEW_ATTACHMENTS=36 GET_HEADS=37 GET_TRUST=38 CERTIFY=39 TAKE_OVER=40 GET_HOST_SECRETS=41 RESERVE=42 HEARTBEAT=48"
                                 + " META_CHANGE=49 CREATE_REPLICA=50 REMOVE_REPLICA=51"
                                 + " GROUP_ORDER=52 TRANSFER_LEADERSHIP=53 LEASE_CLAIMS=54"
                                 + " STORED_BYTES=55 BACKFILL_OPEN=56 BACKFILL_READ=57"

@@ -7,6 +7,7 @@ import io.mirach.admin.AttachmentView;
 import io.mirach.admin.EncryptionView;
 import io.mirach.admin.ExportView;
 import io.mirach.admin.HostOrderView;
+import io.mirach.admin.ReservationsView;
 import io.mirach.admin.Routes;
 import io.mirach.admin.VolumeView;
 import io.mirach.cli.ByteSize;
@@ -18,6 +19,7 @@ import io.mirach.model.Pool;
 import io.mirach.model.SnapshotSchedule;
 import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -151,6 +153,17 @@ final class VolumeShowCommand extends ReadCommand<VolumeShowCommand.Shown> {
             a.nbdUris().forEach(uri -> out.println("nbd               " + uri));
         }
         v.hosts().forEach(order -> print(order, out));
+        v.reservations().ifPresent(reservations -> print(reservations, out));
+    }
+
+    private static void print(ReservationsView reservations, PrintWriter out) {
+        String type = reservations.type().map(Enum::name).orElse("none");
+        out.println("reservation       " + type.toLowerCase(Locale.ROOT).replace('_', ' '));
+        for (ReservationsView.RegistrantView each : reservations.registrants()) {
+            out.printf(
+                    "  %-16s%s (key %s)%n",
+                    each.holds() ? "holder" : "registrant", each.host(), each.key());
+        }
     }
 
     private static void print(HostOrderView order, PrintWriter out) {

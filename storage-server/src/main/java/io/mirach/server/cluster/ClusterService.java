@@ -19,13 +19,11 @@ import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.AttachReply;
 import io.mirach.protocol.cluster.AttachRequest;
 import io.mirach.protocol.cluster.DetachRequest;
-import io.mirach.protocol.cluster.GetHostSecrets;
 import io.mirach.protocol.cluster.GetMap;
 import io.mirach.protocol.cluster.MapUpdate;
 import io.mirach.protocol.cluster.RegisterGateway;
 import io.mirach.protocol.cluster.RenewAttachments;
 import io.mirach.protocol.cluster.Renewal;
-import io.mirach.protocol.cluster.TakeOver;
 import io.mirach.server.cluster.map.ClusterMap;
 import io.mirach.server.cluster.observation.HeartbeatReply;
 import io.mirach.server.cluster.observation.NewsOfNodes;
@@ -125,18 +123,7 @@ public final class ClusterService {
                 WaitingReply.ofJson(
                         AttachRequest.class,
                         (caller, request, reply) -> attach(caller, request, refusals, reply)));
-        Takeovers takeovers = new Takeovers(map, meta, resumptions, upgrade, clock);
-        handlers.put(
-                Opcode.GET_HOST_SECRETS,
-                RequestHandler.ofJson(
-                        GetHostSecrets.class,
-                        (caller, request) -> takeovers.secrets(caller, request, refusals)));
-        handlers.put(
-                Opcode.TAKE_OVER,
-                WaitingReply.ofJson(
-                        TakeOver.class,
-                        (caller, request, reply) ->
-                                takeovers.answer(caller, request, refusals, reply)));
+        handlers.putAll(new Takeovers(map, meta, resumptions, upgrade, clock).handlers(refusals));
         handlers.put(
                 Opcode.DETACH,
                 WaitingReply.ofJson(

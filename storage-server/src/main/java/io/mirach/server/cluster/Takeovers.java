@@ -10,24 +10,45 @@ import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.AttachReply;
 import io.mirach.protocol.cluster.GetHostSecrets;
+import io.mirach.protocol.cluster.Reserve;
 import io.mirach.protocol.cluster.TakeOver;
 import io.mirach.server.cluster.map.ClusterMap;
 import io.mirach.server.metadata.HostCommand;
+import io.mirach.server.metadata.MetaReply;
 import io.mirach.server.metadata.MetaState;
+import io.mirach.server.transport.RequestHandler;
 import io.mirach.server.transport.WaitingReply;
 import io.mirach.tls.Authenticator;
 import java.time.Clock;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Answers {@link TakeOver} and {@link GetHostSecrets} on the meta leader. The order is the
- * gateway's right. Never blocks.
+ * Answers {@link TakeOver}, {@link Reserve} and {@link GetHostSecrets} on the meta leader. The
+ * order is the gateway's right. Never blocks.
  */
 record Takeovers(
         ClusterMap map, MetaGroup meta, Resumptions resumptions, Upgrade upgrade, Clock clock) {
-    CompletableFuture<AttachReply> answer(
+    Map<Opcode, RequestHandler> handlers(Authenticator.Refusals refusals) {
+        return Map.of(
+                Opcode.TAKE_OVER,
+                        WaitingReply.ofJson(
+                                TakeOver.class,
+                                (caller, request, reply) ->
+                                        answer(caller, request, refusals, reply)),
+                Opcode.RESERVE,
+                        RequestHandler.ofJson(
+                                Reserve.class,
+                                (caller, request) -> reserve(caller, request, refusals)),
+                Opcode.GET_HOST_SECRETS,
+                        RequestHandler.ofJson(
+                                GetHostSecrets.class,
+                                (caller, request) -> secrets(caller, request, refusals)));
+    }
+
+    private CompletableFuture<AttachReply> answer(
             Caller caller, TakeOver request, Authenticator.Refusals refusals, WaitingReply reply) {
         new AttachRights(caller, Opcode.TAKE_OVER, refusals).requireHolder(request.gateway());
         return meta.ready()
@@ -47,7 +68,27 @@ record Takeovers(
                                                 reply));
     }
 
-    CompletableFuture<HostSecrets> secrets(
+    private CompletableFuture<Void> reserve(
+            Caller caller, Reserve request, Authenticator.Refusals refusals) {
+        new AttachRights(caller, Opcode.RESERVE, refusals).requireHolder(request.gateway());
+        HostCommand command = new HostCommand.ChangeReservations(request);
+        return meta.ready()
+                .thenRun(this::requireReservations)
+                .thenCompose(
+                        ready -> meta.order(caller, Opcode.RESERVE.name(), command, clock.millis()))
+                .thenAccept(MetaReply::orThrow);
+    }
+
+    /** Not UNSUPPORTED_VERSION, after which the gateway would try other nodes. */
+    private void requireReservations() {
+        if (meta.state().level().inForce() < ClusterLevel.RESERVATIONS) {
+            throw new MirachException(
+                    ErrorCode.INVALID_ARGUMENT,
+                    "reservations need a cluster at level " + ClusterLevel.RESERVATIONS);
+        }
+    }
+
+    private CompletableFuture<HostSecrets> secrets(
             Caller caller, GetHostSecrets request, Authenticator.Refusals refusals) {
         new AttachRights(caller, Opcode.GET_HOST_SECRETS, refusals)
                 .requireHolder(request.gateway());

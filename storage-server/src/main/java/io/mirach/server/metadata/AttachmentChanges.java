@@ -33,9 +33,12 @@ final class AttachmentChanges {
             return VolumeChanges.noSuchVolume(state, command.volume());
         }
         Predicate<HostOrder> hosts = HostChanges.against(command.mode());
-        VolumeAccess known = image.accessTo(command.volume());
+        VolumeAccess known =
+                ReservationChanges.clearedBy(
+                        command.force(), command.mode(), image.accessTo(command.volume()));
         Optional<MetaTransition> early =
                 notReady(state, volume)
+                        .or(() -> ReservationChanges.inUse(state, volume, known, command.mode()))
                         .or(() -> HostChanges.inUse(state, volume, known, hosts, command.force()));
         if (early.isPresent()) {
             return early.get();

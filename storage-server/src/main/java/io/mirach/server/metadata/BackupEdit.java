@@ -6,6 +6,7 @@ import io.mirach.model.PlacementGroupId;
 import io.mirach.model.Protection;
 import io.mirach.model.Snapshot;
 import io.mirach.model.Volume;
+import io.mirach.model.VolumeAccess;
 import io.mirach.model.VolumeId;
 import io.mirach.model.backup.SavedVolume;
 import io.mirach.protocol.ErrorCode;
@@ -120,6 +121,13 @@ final class BackupEdit extends Edit {
     protected void fence(VolumeId volume) {
         for (Attachment held : image().accessTo(volume).held().toList()) {
             take(new AccessCommand.Release(volume, held.epoch()).apply(state, image()));
+        }
+        VolumeAccess left = image().accessTo(volume);
+        if (left.reservations().isPresent()) {
+            take(
+                    MetaTransition.to(
+                            state,
+                            ImageEdit.put(image(), left.withReservations(Optional.empty()))));
         }
     }
 

@@ -31,11 +31,14 @@ final class ExportChanges {
                     "mirach gateway ls");
         }
         Predicate<HostOrder> hosts = HostChanges.against(export.mode());
-        VolumeAccess known = image.accessTo(export.volume());
+        VolumeAccess known =
+                ReservationChanges.clearedBy(
+                        command.force(), export.mode(), image.accessTo(export.volume()));
         VolumeAccess before = known.withoutHosts(hosts);
         boolean migrates = command.migrationWindowMs() > 0;
         Optional<MetaTransition> refusal =
-                HostChanges.inUse(state, volume, known, hosts, command.force())
+                ReservationChanges.inUse(state, volume, known, export.mode())
+                        .or(() -> HostChanges.inUse(state, volume, known, hosts, command.force()))
                         .or(
                                 () ->
                                         migrates

@@ -51,7 +51,8 @@ final class HostChanges {
                         .toList();
         VolumeAccess cleared =
                 AttachmentChanges.revoked(
-                        before.withoutHosts(rival),
+                        ReservationChanges.clearedBy(
+                                command.force(), command.mode(), before.withoutHosts(rival)),
                         inTheWay,
                         command.force()
                                 ? "host " + command.host() + " took it over by force"
@@ -62,6 +63,12 @@ final class HostChanges {
         Optional<MetaTransition> refusal =
                 refusalOfGateways(state, image, command)
                         .or(() -> inUse(state, volume, before, rival, command.force()))
+                        .or(
+                                () ->
+                                        command.mode() == Attachment.Mode.READ_WRITE
+                                                ? ReservationChanges.inUse(
+                                                        state, volume, cleared, command.mode())
+                                                : Optional.empty())
                         .or(
                                 () ->
                                         AttachmentChanges.inUse(

@@ -7,6 +7,7 @@ import io.mirach.model.Epoch;
 import io.mirach.model.HostOrder;
 import io.mirach.model.HostSecrets;
 import io.mirach.model.VolumeId;
+import io.mirach.protocol.cluster.Reserve;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -88,6 +89,19 @@ public sealed interface HostCommand extends MetaCommand {
         @Override
         public MetaTransition apply(MetaState state, ClusterImage image) {
             return HostChanges.takeOver(state, image, this);
+        }
+    }
+
+    /** A host's reservation command. */
+    record ChangeReservations(Reserve request) implements HostCommand {
+        @Override
+        public int level() {
+            return ClusterLevel.RESERVATIONS;
+        }
+
+        @Override
+        public MetaTransition apply(MetaState state, ClusterImage image) {
+            return ReservationChanges.apply(state, image, request);
         }
     }
 }

@@ -99,6 +99,7 @@ import io.mirach.model.ClusterImage;
             name = "order-host-with-secrets"),
     @JsonSubTypes.Type(value = HostCommand.Withdraw.class, name = "withdraw-host"),
     @JsonSubTypes.Type(value = HostCommand.TakeOver.class, name = "take-over"),
+    @JsonSubTypes.Type(value = HostCommand.ChangeReservations.class, name = "reserve"),
     @JsonSubTypes.Type(value = NodeCommand.AddGateway.class, name = "add-gateway"),
     @JsonSubTypes.Type(value = NodeCommand.RemoveGateway.class, name = "remove-gateway"),
     @JsonSubTypes.Type(value = NodeCommand.EvictGateway.class, name = "evict-gateway"),

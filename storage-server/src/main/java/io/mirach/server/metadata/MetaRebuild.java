@@ -156,6 +156,7 @@ public record MetaRebuild(
             VolumeAccess nobody =
                     image.accessTo(volume.id())
                             .withoutHosts(any -> true)
+                            .withReservations(Optional.empty())
                             .releasing(
                                     any -> true, "the meta group was recovered, with possible loss")
                             .withoutExports(any -> true)

@@ -5,6 +5,7 @@ import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.Epoch;
 import io.mirach.model.PlacementGroupId;
+import io.mirach.model.Reservations.Access;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
 import io.mirach.protocol.ErrorCode;
@@ -31,7 +32,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** Takes steps for volumes, by orders to their placement groups. Thread-safe; never blocks. */
@@ -172,8 +172,8 @@ public final class VolumeSteps implements VolumeStep.Taker<CompletableFuture<Voi
     public CompletableFuture<Void> admit(VolumeStep.Admit step) {
         Volume volume = step.volume();
         VolumeAccess access = step.access();
-        List<Epoch> readWrite = epochs(access, Attachment.Mode::writes);
-        List<Epoch> readOnly = epochs(access, mode -> !mode.writes());
+        List<Epoch> readWrite = epochs(access, Access.WRITE);
+        List<Epoch> readOnly = epochs(access, Access.READ);
         return orderGroups(
                         volume,
                         group ->
@@ -187,8 +187,11 @@ public final class VolumeSteps implements VolumeStep.Taker<CompletableFuture<Voi
                 .thenCompose(logged -> logged);
     }
 
-    private static List<Epoch> epochs(VolumeAccess access, Predicate<Attachment.Mode> which) {
-        return access.held().filter(a -> which.test(a.mode())).map(Attachment::epoch).toList();
+    private static List<Epoch> epochs(VolumeAccess access, Access which) {
+        return access.held()
+                .filter(a -> access.reservationState().admitted(a) == which)
+                .map(Attachment::epoch)
+                .toList();
     }
 
     private CompletableFuture<Void> installed(

@@ -26,6 +26,8 @@ import io.mirach.protocol.cluster.AttachRequest;
 import io.mirach.protocol.cluster.DetachRequest;
 import io.mirach.protocol.cluster.GetHostSecrets;
 import io.mirach.protocol.cluster.GetMap;
+import io.mirach.protocol.cluster.ReservationChange;
+import io.mirach.protocol.cluster.Reserve;
 import io.mirach.protocol.cluster.TakeOver;
 import io.mirach.server.cluster.map.ClusterMap;
 import io.mirach.server.cluster.observation.NodeObservations;
@@ -140,6 +142,20 @@ class NativeRightsTest {
     @Test
     void aGatewayTakesOverOnlyInItsOwnName() {
         assertThat(ask(GATEWAY, Opcode.TAKE_OVER, takeOverAs("other")))
+                .isEqualTo(ErrorCode.FORBIDDEN);
+        assertThat(log.logged).isEmpty();
+    }
+
+    @Test
+    void aGatewayReservesOnlyInItsOwnName() {
+        ReservationChange clear =
+                new ReservationChange(
+                        ReservationChange.Action.CLEAR,
+                        new UUID(0, 1),
+                        Optional.of(1L),
+                        0,
+                        Optional.empty());
+        assertThat(ask(GATEWAY, Opcode.RESERVE, new Reserve(VM, new Epoch(1), "other", 0, clear)))
                 .isEqualTo(ErrorCode.FORBIDDEN);
         assertThat(log.logged).isEmpty();
     }

@@ -54,6 +54,7 @@ class RecoveredFieldsTest {
         the groups tell the size: SizeOrder.version SizeOrder.pendingBytes SizeOrder.reconnect
         comparisons and a move of the meta group start over: Proofs.all Proofs.generation ReplicaSet.move
         codes may have been used: Security.invitations
+        a preempt may be lost: VolumeAccess.reservations
         new chains begin: Chain.phase Chain.split Schedule.chains Index.chains Index.schedules
         followers are suspended: Follower.phase Follower.promotion Follower.problem Content.fallback
         """;

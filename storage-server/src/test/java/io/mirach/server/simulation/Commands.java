@@ -36,7 +36,7 @@ final class Commands {
                     stock-taken recovery-checked secure checked-order refused add-token renew-token
                     revoke-access set-project-limits enrol-gateway add-gateway remove-gateway
                     evict-gateway order-host withdraw-host record-events unless-recovered
-                    order-host-with-secrets
+                    order-host-with-secrets take-over reserve
                     """);
 
     /** They need HTTP, keys, a gateway process, a backup store or an older level. */
@@ -45,7 +45,7 @@ final class Commands {
                     """
                     update-node relocate-node remove-node add-disk set-project remove-project
                     record-digest confirm-digest end-migration set-export set-export-keeping-mode
-                    remove-export take-over backups set-closed invite redeem add-client rotate-ca
+                    remove-export backups set-closed invite redeem add-client rotate-ca
                     certified ordered noted audit-delivered set-strict-reads
                     """);
 

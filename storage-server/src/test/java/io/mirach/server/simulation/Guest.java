@@ -37,10 +37,10 @@ final class Guest {
             Set.of(ErrorCode.FENCED, ErrorCode.NO_SUCH_VOLUME, ErrorCode.NO_SUCH_SNAPSHOT);
 
     final SimulatedProcess process;
+    final MirachClient client;
     private final SimulatedCluster cluster;
     private final World world;
     private final Model model;
-    private final MirachClient client;
 
     Guest(SimulatedCluster cluster, String name) {
         this.cluster = cluster;
@@ -172,7 +172,7 @@ final class Guest {
         writes.forEach(write -> write.acknowledged(model.tick()));
     }
 
-    private static byte[] filled(long value, int blocks) {
+    static byte[] filled(long value, int blocks) {
         ByteBuffer bytes = ByteBuffer.allocate(blocks * Block.BYTES);
         while (bytes.hasRemaining()) {
             bytes.putLong(value);
@@ -210,7 +210,11 @@ final class Guest {
     }
 
     private void readPair(VolumeIo disk, int pair, BiConsumer<Integer, Long> found) {
-        ByteBuf data = await(disk.read(offset(pair), 2 * Block.BYTES));
+        checkPair(await(disk.read(offset(pair), 2 * Block.BYTES)), disk, pair, found);
+    }
+
+    /** Takes the data. */
+    void checkPair(ByteBuf data, VolumeIo disk, int pair, BiConsumer<Integer, Long> found) {
         for (int block : List.of(pair, pair + 1)) {
             long value = data.getLong(data.readerIndex());
             world.trace("finds " + value + " in block " + block + " of " + disk.name());

@@ -4,6 +4,7 @@ import io.mirach.server.node.SimulatedNode;
 import io.mirach.server.simulation.world.SimulatedProcess;
 import io.mirach.server.simulation.world.World;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -34,7 +35,7 @@ final class Scenario {
         this.owner = new VolumeOwner(cluster, cluster::order, any -> true);
     }
 
-    void run(Path folder) {
+    void run(Path folder, boolean hasSharers) {
         world.after(
                 (STORMS + 5) * CALM_NANOS,
                 () -> world.fail(new AssertionError("an order of the operator never ends")));
@@ -51,11 +52,17 @@ final class Scenario {
                                         owner::act,
                                         "the second owner",
                                         owner::act));
+        List<Guest> clients = new ArrayList<>(guests);
+        if (hasSharers) {
+            Sharers sharers = new Sharers(cluster);
+            users.put("the sharers", sharers::act);
+            clients.addAll(sharers.gateways);
+        }
         for (int i = 0; i < STORMS; i++) {
             storming = true;
             guests.forEach(guest -> work(guest.process.name(), guest.process, guest::act));
             users.forEach((name, step) -> work(name, owners, step));
-            storm(guests.stream().map(guest -> guest.process).toList());
+            storm(clients.stream().map(guest -> guest.process).toList());
             storming = false;
             awaitRest(() -> true);
         }

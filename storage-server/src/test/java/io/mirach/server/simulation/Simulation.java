@@ -35,7 +35,7 @@ public final class Simulation {
     // A failed seed leaves its stores open.
     private static final int MOST_FAILURES = Integer.getInteger("mirach.failures", 1);
 
-    private static final int TENANTS_EVERY = 4;
+    private static final int KINDS_OF_SEEDS = 4;
     private static final int COLLECT_EVERY = 10;
 
     private Simulation() {}
@@ -57,13 +57,14 @@ public final class Simulation {
         Map<String, Integer> successes = new TreeMap<>();
         int failures = 0;
         for (int i = 0; i < seeds.length && failures < MOST_FAILURES; i++) {
-            boolean tenants = seeds[i] % TENANTS_EVERY == 1;
+            boolean tenants = seeds[i] % KINDS_OF_SEEDS == 1;
+            boolean sharers = seeds[i] % KINDS_OF_SEEDS == 3;
             BiConsumer<World, Path> scenario =
                     backups
                             ? (world, folder) -> new BackupScenario(world, folder, successes).run()
                             : (world, folder) ->
                                     new Scenario(new SimulatedCluster(world, tenants, commands))
-                                            .run(folder);
+                                            .run(folder, sharers);
             if (!passes(
                     seeds[i], traces, backups && seeds[i] == 0 ? FailoverStories::run : scenario)) {
                 failures++;

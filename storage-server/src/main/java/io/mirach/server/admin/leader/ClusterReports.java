@@ -9,6 +9,7 @@ import io.mirach.admin.HostOrderView;
 import io.mirach.admin.NodeSummary;
 import io.mirach.admin.ParentView;
 import io.mirach.admin.PgView;
+import io.mirach.admin.ReservationsView;
 import io.mirach.admin.VolumeView;
 import io.mirach.model.Attachment;
 import io.mirach.model.Audience;
@@ -330,9 +331,8 @@ public final class ClusterReports {
                         .map(this::parent),
                 hosts(volume.id()),
                 image.poolOf(volume),
-                level >= ClusterLevel.PLATFORMS
-                        ? Optional.of(volume.revision())
-                        : Optional.empty());
+                level >= ClusterLevel.PLATFORMS ? Optional.of(volume.revision()) : Optional.empty(),
+                ReservationsView.of(image.accessTo(volume.id()).reservationState().current()));
     }
 
     /** By volume and host. */

@@ -49,7 +49,7 @@ public abstract class Edit {
 
     protected abstract void requireUnused(VolumeId volume);
 
-    /** Revokes all its attachments. */
+    /** Revokes all its attachments, and clears its reservations. */
     protected abstract void fence(VolumeId volume);
 
     /** Of one instant, whatever the quota. The id of each is its volume's head before. */

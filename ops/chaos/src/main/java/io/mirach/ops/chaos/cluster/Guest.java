@@ -42,11 +42,11 @@ public final class Guest implements AutoCloseable {
      * @param launcher {@code bin/mirach}, beside which the guest's scripts lie
      * @param kernel as {@code uname -r} says it
      */
-    Guest(Path launcher, Path folder, String kernel) {
-        this.transcript = folder.resolve("guest.log");
-        this.console = folder.resolve("guest.console");
+    Guest(Path launcher, Path folder, String name, String kernel) {
+        this.transcript = folder.resolve(name + ".log");
+        this.console = folder.resolve(name + ".console");
         Path script = launcher.resolveSibling("../chaos/guest/make-initramfs.sh").normalize();
-        String initramfs = folder.resolve("guest.cpio").toString();
+        String initramfs = folder.resolve(name + ".cpio").toString();
         Shell.run("sh", script.toString(), kernel, initramfs, "nvme");
         String machine = "qemu-system-x86_64 -accel tcg -m 512 -smp 2 -no-reboot -display none";
         List<String> words = new ArrayList<>(List.of(machine.split(" ", -1)));

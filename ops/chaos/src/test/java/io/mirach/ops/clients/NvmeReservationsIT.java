@@ -1,0 +1,187 @@
+package io.mirach.ops.clients;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.mirach.admin.HostClient;
+import io.mirach.admin.HostOrderRequest;
+import io.mirach.admin.ReservationsView.RegistrantView;
+import io.mirach.cli.CliClock;
+import io.mirach.host.HostIdentity;
+import io.mirach.host.NvmeHost;
+import io.mirach.model.Attachment;
+import io.mirach.model.NvmeAddress;
+import io.mirach.ops.chaos.cluster.Cluster;
+import io.mirach.ops.chaos.cluster.ClusterNode;
+import io.mirach.ops.chaos.cluster.Equipment;
+import io.mirach.ops.chaos.cluster.Gateway;
+import io.mirach.ops.chaos.cluster.Guest;
+import io.mirach.ops.chaos.cluster.LoopbackNetwork;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Two Linux 6.12 hosts at two gateways fence each other by persistent reservations. */
+class NvmeReservationsIT {
+    private static final String DISK = "/dev/nvme0n1";
+    private static final String FIO =
+            "fio --name=w --thread --direct=1 --ioengine=libaio --iodepth=8 --size=1m --bs=32k --rw=write"
+                    + " --verify=pattern --verify_fatal=1 --verify_state_save=0 --filename="
+                    + DISK;
+
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    Path folder;
+
+    private Cluster cluster;
+
+    /** Its number is its key. */
+    private final class Host {
+        final int key;
+        final Guest guest;
+        final URI uri;
+        final Gateway gateway;
+
+        Host(int key) {
+            this.key = key;
+            guest = cluster.newGuest(Guest.kernel("6.12").orElseThrow());
+            uri = URI.create("nvme://" + cluster.network().nativeAddress(3 + key));
+            gateway = cluster.newGateway("gateway-" + key, 3 + key, uri);
+            gateway.start();
+        }
+
+        void connect() throws InterruptedException {
+            HostIdentity identity = new HostIdentity("nqn.host" + key, new UUID(1, key));
+            HostOrderRequest request =
+                    new HostOrderRequest(
+                            identity.nqn(),
+                            List.of(gateway.name()),
+                            Attachment.Mode.SHARED,
+                            List.of(),
+                            false);
+            String subsystem =
+                    new HostClient(cluster.admin())
+                            .order("db", request, Duration.ofSeconds(60))
+                            .subsystem();
+            NvmeAddress address =
+                    NvmeAddress.parse("nvme+plain://" + Guest.router(0) + ":" + uri.getPort());
+            guest.run(
+                    "echo %s >/dev/nvme-fabrics; until [ -b %s ]; do usleep 50000; done"
+                            .formatted(
+                                    NvmeHost.options(
+                                            identity, subsystem, address, Optional.empty()),
+                                    DISK));
+        }
+
+        String nvme(String command, String options) throws InterruptedException {
+            return guest.run("nvme %s %s %s 2>&1 || true".formatted(command, DISK, options));
+        }
+
+        void reserve(String command, String options) throws InterruptedException {
+            assertThat(nvme("resv-" + command, "--crkey=" + key + " " + options))
+                    .contains("success");
+        }
+
+        void register() throws InterruptedException {
+            reserve("register", "--nrkey=" + key);
+        }
+
+        void fio(int pattern, String options) throws InterruptedException {
+            guest.run("%s --verify_pattern=%d %s >/dev/null".formatted(FIO, pattern, options));
+        }
+
+        /** Returns once writes flow. They go on until one fails. */
+        void startWriting() throws InterruptedException {
+            String written = "$(awk '{print $5}' /sys/block/nvme0c0n1/stat)";
+            guest.run(
+                    ("cd /tmp; rm -f ended; n=%s; (%s --verify_pattern=255 --do_verify=0 --loops=1000000 || true; : >ended) >fio.out 2>&1 &"
+                                    + " until [ %s -gt $((n + 32)) ]; do usleep 100000; done")
+                            .formatted(written, FIO, written));
+        }
+
+        void awaitConflict() throws InterruptedException {
+            // EBADE, which Linux makes of Reservation Conflict.
+            assertThat(
+                            guest.run(
+                                    "until [ -e /tmp/ended ]; do usleep 100000; done; cat /tmp/fio.out"))
+                    .contains("err=52");
+        }
+    }
+
+    @Test
+    void noWriteOfAPreemptedHostLands() throws Exception {
+        Optional<String> missing = Guest.unavailable("6.12");
+        assumeTrue(missing.isEmpty(), missing.orElse(""));
+        Path launcher = Path.of(System.getProperty("mirach.home"), "bin", "mirach");
+        try (Cluster started =
+                new Cluster(
+                        new LoopbackNetwork(5, "not needed"),
+                        3,
+                        3,
+                        Equipment.build(launcher, folder, Set.of()),
+                        CliClock.system())) {
+            cluster = started;
+            cluster.startClosed();
+            Host one = new Host(1);
+            Host two = new Host(2);
+            cluster.createVolume("db", 16 << 20, 64 << 10);
+            cluster.await("the gateways", () -> cluster.admin().gateways().size() == 2);
+            for (Host host : List.of(one, two)) {
+                host.connect();
+                host.register();
+            }
+            preemptForExclusiveAccess(one, two);
+            preemptAmidFailures(two, one);
+        }
+    }
+
+    private void preemptForExclusiveAccess(Host winner, Host loser) throws InterruptedException {
+        loser.reserve("acquire", "--rtype=1");
+        assertThat(winner.nvme("write-zeroes", "")).contains("Reservation Conflict");
+        loser.startWriting();
+        winner.reserve("acquire", "--racqa=1 --rtype=2 --prkey=" + loser.key);
+        winner.fio(1, "");
+        loser.awaitConflict();
+
+        assertThat(loser.nvme("read", "--data-size=512")).contains("Reservation Conflict");
+        assertThat(loser.nvme("resv-notif-log", "")).contains("Registration Preempted");
+        assertThat(loser.nvme("resv-report", "--eds --numd=255").replace(" ", ""))
+                .contains("gen:3", "rtype:2", "regctl:1", "rcsts:1", "rkey:1", "ptpls:1");
+        loser.register();
+        winner.reserve("release", "--rtype=2");
+        loser.fio(1, "--verify_only");
+    }
+
+    private void preemptAmidFailures(Host winner, Host loser) throws InterruptedException {
+        loser.reserve("acquire", "--rtype=3");
+        loser.startWriting();
+        String name = cluster.admin().status().metaLeader().orElseThrow();
+        ClusterNode leader =
+                cluster.nodes().stream()
+                        .filter(node -> node.name().equals(name))
+                        .findFirst()
+                        .orElseThrow();
+        loser.gateway.pause();
+        leader.kill();
+        winner.reserve("acquire", "--racqa=2 --rtype=3 --prkey=" + loser.key);
+        winner.fio(2, "");
+        loser.gateway.resume();
+        loser.awaitConflict();
+        assertThat(cluster.admin().volume("db").reservations().orElseThrow().registrants())
+                .containsExactly(new RegistrantView("nqn.host2", "0x2", true));
+
+        loser.gateway.kill();
+        loser.gateway.start();
+        loser.fio(2, "--verify_only");
+        assertThat(loser.nvme("dsm", "--ad --slbs=0 --blocks=8")).contains("Reservation Conflict");
+        loser.register();
+        winner.fio(2, "--verify_only");
+        loser.fio(3, "");
+    }
+}

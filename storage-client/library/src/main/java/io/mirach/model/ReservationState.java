@@ -1,0 +1,50 @@
+package io.mirach.model;
+
+import io.mirach.model.Reservations.Access;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * A volume's reservations as the cluster map has them, from level 5 on. The reasons are in
+ * docs/internals/reservations.md.
+ *
+ * @param version counts all changes
+ * @param changedBy the host that made the last one
+ * @param marks of the epochs that were held then
+ */
+@NullMarked
+public record ReservationState(
+        long version, String changedBy, Reservations current, List<Mark> marks) {
+    public static final ReservationState INITIAL =
+            new ReservationState(0, "", Reservations.NONE, List.of());
+
+    /**
+     * @param limit the least access that the epoch had before the last change
+     * @param madeVersion the last version that a change under this epoch led to; 0 if none did
+     */
+    public record Mark(Epoch epoch, Access limit, long madeVersion) {}
+
+    public ReservationState {
+        marks = List.copyOf(marks);
+    }
+
+    /** What placement groups allow under that epoch. It never grows. */
+    public Access admitted(Attachment attachment) {
+        return current.accessOf(attachment)
+                .atMost(markOf(attachment.epoch()).map(Mark::limit).orElse(Access.WRITE));
+    }
+
+    public long versionMadeBy(Epoch epoch) {
+        return markOf(epoch).map(Mark::madeVersion).orElse(0L);
+    }
+
+    private Optional<Mark> markOf(Epoch epoch) {
+        for (Mark mark : marks) {
+            if (mark.epoch().equals(epoch)) {
+                return Optional.of(mark);
+            }
+        }
+        return Optional.empty();
+    }
+}

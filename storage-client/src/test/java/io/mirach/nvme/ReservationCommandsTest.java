@@ -1,0 +1,95 @@
+package io.mirach.nvme;
+
+import static io.mirach.nvme.HostPdus.entry;
+import static io.mirach.nvme.RawHost.DO_NOT_RETRY;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mirach.model.Attachment;
+import io.mirach.model.ReservationState;
+import io.mirach.model.Reservations;
+import io.mirach.model.Reservations.Registrant;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** What needs no cluster. NvmeReservationsIT has the rest. */
+class ReservationCommandsTest {
+    private static final String OTHER = "nqn.other";
+
+    private static OneSubsystem target(Attachment.Mode mode) {
+        return new OneSubsystem(mode, "nvme://127.0.0.1:0", Duration.ofMinutes(1), 100);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "READ_WRITE, 0x0d, 16, 0, 0, 0x01",
+        "READ_ONLY, 0x0d, 16, 0, 0, 0x20",
+        "SHARED, 0x0d, 16, 3, 0, 0x02",
+        "SHARED, 0x0d, 16, 0x40000000, 0, 0x02",
+        "SHARED, 0x11, 8, 0x100, 0, 0x0f",
+        "SHARED, 0x15, 8, 2, 0, 0x02",
+        "SHARED, 0x0e, 64, 15, 0, 0x18",
+        "SHARED, 0x0e, 64, 16, 1, 0x0f",
+        "SHARED, 0x0e, 0, -1, 1, 0x02"
+    })
+    void aBadCommandIsRefused(
+            Attachment.Mode mode, int opcode, int bytes, int dword10, int dword11, int status) {
+        try (OneSubsystem target = target(mode)) {
+            assertThat(
+                            target.connect(false)
+                                    .io()
+                                    .call(entry(opcode, 1, 1, bytes, dword10, dword11))
+                                    .status())
+                    .isEqualTo(status | DO_NOT_RETRY);
+        }
+    }
+
+    private static ReservationState state(String by, boolean reserved, String... hosts) {
+        List<Registrant> all =
+                Stream.of(hosts).map(host -> new Registrant(host, new UUID(0, 1), 1)).toList();
+        Optional<Reservations.Type> type =
+                Optional.of(Reservations.Type.WRITE_EXCLUSIVE_ALL_REGISTRANTS)
+                        .filter(any -> reserved);
+        return new ReservationState(
+                1, by, new Reservations(1, all, type, Optional.empty()), List.of());
+    }
+
+    /** Its number, its kind, and how many follow. */
+    private static String notification(OneSubsystem.Host host) {
+        ByteBuffer page = host.admin().call(entry(0x02, 9, -1, 64, 0x80 | (15 << 16))).page();
+        return page.getLong(0) + " " + page.get(8) + " " + page.get(9);
+    }
+
+    @Test
+    void aHostIsNotifiedOfWhatOthersDoUnlessItMasksThat() {
+        String own = OneSubsystem.HOST;
+        ReservationState both = state(own, true, own, OTHER);
+        List<ReservationState> changes =
+                List.of(
+                        state(OTHER, true, OTHER),
+                        state(OTHER, false, own, OTHER),
+                        state(own, false),
+                        state(OTHER, false));
+        try (OneSubsystem target = target(Attachment.Mode.SHARED)) {
+            OneSubsystem.Host host = target.connect(false);
+            Runnable all =
+                    () ->
+                            changes.forEach(
+                                    next -> List.of(both, next).forEach(target.subsystem::follow));
+            all.run();
+            host.requestEvent();
+            assertThat(host.admin().answer().result()).isEqualTo(0x80_00_06);
+            assertThat(host.admin().call(entry(0x09, 2, 1, 0, 0x82, 0b1010)).status()).isZero();
+            all.run();
+
+            assertThat(Stream.generate(() -> notification(host)).limit(5))
+                    .containsExactly("1 1 3", "2 2 2", "3 3 1", "4 2 0", "0 0 0");
+        }
+    }
+}
