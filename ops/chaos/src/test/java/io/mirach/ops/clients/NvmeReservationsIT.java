@@ -150,7 +150,8 @@ class NvmeReservationsIT {
         loser.awaitConflict();
 
         assertThat(loser.nvme("read", "--data-size=512")).contains("Reservation Conflict");
-        assertThat(loser.nvme("resv-notif-log", "")).contains("Registration Preempted");
+        // Registration Preempted, for which Debian 12's nvme-cli prints a wrong name.
+        assertThat(loser.nvme("resv-notif-log", "")).containsPattern("Page Type\\s*: 1 ");
         assertThat(loser.nvme("resv-report", "--eds --numd=255").replace(" ", ""))
                 .contains("gen:3", "rtype:2", "regctl:1", "rcsts:1", "rkey:1", "ptpls:1");
         loser.register();
