@@ -68,8 +68,8 @@ final class NodeConnection {
 
     private final LongObjectHashMap<Call> pending = new LongObjectHashMap<>();
     private final Deque<Call> unwritten = new ArrayDeque<>();
+    private final CompletableFuture<String> nodeName = new CompletableFuture<>();
     private Channel channel;
-    private String nodeName = "";
     private long nextId = FIRST_ID;
     private long lastReceivedNanos;
     private long pingSentNanos;
@@ -100,6 +100,11 @@ final class NodeConnection {
     /** Why it closed; empty while open or opening. */
     Optional<MirachException> closedBy() {
         return Optional.ofNullable(closedBy);
+    }
+
+    /** Completes when the peer answers HELLO. */
+    CompletableFuture<String> nodeName() {
+        return nodeName;
     }
 
     /** Whether the peer ever answered HELLO. */
@@ -408,7 +413,7 @@ final class NodeConnection {
                                             + expected.get()));
             return;
         }
-        nodeName = hello.from();
+        nodeName.complete(hello.from());
         greeted = true;
         writeWaiting();
     }
@@ -428,7 +433,7 @@ final class NodeConnection {
             // The answer to a PING, or one that was given up.
             frame.body().release();
             if (frame.requestId() == TIMED_PING_ID) {
-                probe.answered(nodeName, System.nanoTime());
+                probe.answered(nodeName.getNow(""), System.nanoTime());
             }
             return;
         }

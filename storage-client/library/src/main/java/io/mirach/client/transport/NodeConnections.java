@@ -7,17 +7,20 @@ import io.mirach.protocol.Frame;
 import io.mirach.protocol.MirachException;
 import io.mirach.protocol.Opcode;
 import io.mirach.protocol.cluster.Hello;
+import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.tls.Credentials;
 import io.mirach.tls.Token;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.EventLoop;
 import java.net.UnknownHostException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,6 +36,8 @@ public class NodeConnections implements AutoCloseable {
     // An address that cannot be reached is tried no more often than this, however many ask.
     private static final long RECONNECT_PAUSE_NANOS = Duration.ofMillis(50).toNanos();
 
+    private static final long MISDIRECTED_MS = 1000;
+
     private record Route(String address, EventLoop loop) {}
 
     private record Entry(NodeConnection connection, long openedNanos) {}
@@ -45,6 +50,7 @@ public class NodeConnections implements AutoCloseable {
     private final Map<String, Route> sharedRoutes = new ConcurrentHashMap<>();
     private final NodeNames names = new NodeNames(NodeAddress::resolve);
     private volatile Optional<RoundTrips> roundTrips = Optional.empty();
+    private volatile Map<NodeAddress, String> nodesByHostName = Map.of();
     private volatile boolean closed;
 
     /**
@@ -121,13 +127,48 @@ public class NodeConnections implements AutoCloseable {
      * the name server is away too.
      */
     public void lookUpAhead(ClusterImage image) {
+        Map<NodeAddress, String> named = new HashMap<>();
         for (StorageNode node : image.nodes().values()) {
             try {
-                names.lookUpAhead(NodeAddress.parse(node.nativeAddress()));
+                NodeAddress address = NodeAddress.parse(node.nativeAddress());
+                names.lookUpAhead(address);
+                if (address.numeric().isEmpty()) {
+                    // A node that is gone may have left its address to another.
+                    named.merge(address, node.name(), (one, other) -> "");
+                }
             } catch (MirachException toldByRequests) {
                 LOG.debug("node {} has no address", node.name(), toldByRequests);
             }
         }
+        named.values().removeIf(String::isEmpty);
+        if (!named.equals(nodesByHostName)) {
+            nodesByHostName = named;
+            byRoute.forEach(
+                    (route, entry) ->
+                            closeIfMisdirected(
+                                    NodeAddress.parse(route.address()), entry.connection()));
+        }
+    }
+
+    /**
+     * An outdated DNS answer may lead to another node, as when pods swap their addresses. That
+     * connection would never break, so the wanted node would stay out of reach. It first lasts long
+     * enough to fetch a map, because ours may be what is outdated.
+     */
+    private void closeIfMisdirected(NodeAddress address, NodeConnection connection) {
+        connection
+                .nodeName()
+                .thenAccept(
+                        name -> {
+                            if (!nodesByHostName.getOrDefault(address, name).equals(name)) {
+                                MirachException why =
+                                        new MirachException(
+                                                ErrorCode.UNREACHABLE,
+                                                address + " leads to another node, " + name);
+                                Scheduler.delayed(MISDIRECTED_MS, TimeUnit.MILLISECONDS)
+                                        .execute(() -> connection.close(why));
+                            }
+                        });
     }
 
     public Credentials credentials() {
@@ -181,6 +222,7 @@ public class NodeConnections implements AutoCloseable {
                         clusterId,
                         loop,
                         new RoundTripProbe(() -> roundTrips));
+        closeIfMisdirected(address, connection);
         open(connection, address);
         return new Entry(connection, now);
     }
