@@ -70,12 +70,17 @@ public final class NodeFormation implements ClusterFormation {
 
     @Override
     public FoundingView found(FoundRequest request) {
-        if (identity.clusterId().isPresent() && !founding.isUnderWay()) {
-            throw new MirachException(
-                    ErrorCode.ALREADY_INITIALISED,
-                    "this node belongs to cluster " + identity.clusterId().get());
+        // The last join holds this lock while it forms the cluster. Checked outside of it, a
+        // repeated
+        // request would then replace the new cluster's CA and keys.
+        synchronized (founding) {
+            if (identity.clusterId().isPresent() && !founding.isUnderWay()) {
+                throw new MirachException(
+                        ErrorCode.ALREADY_INITIALISED,
+                        "this node belongs to cluster " + identity.clusterId().get());
+            }
+            return founding.begin(request);
         }
-        return founding.begin(request);
     }
 
     @Override
