@@ -5,15 +5,25 @@
 outside=192.0.2.1
 guest=192.0.2.2
 
+cache=$(realpath -m "${MIRACH_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/mirach}/kubelet")
+version=1.34.3
+tools=$cache/kubernetes-$version
+
+install_kubernetes() {
+  mkdir -p "$cache"
+  [ -d "$tools" ] || micromamba create --yes --quiet --prefix "$tools" --channel conda-forge \
+    kubernetes-{server,node,client}=$version etcd grpcurl
+}
+
 # await COMMAND...: until it succeeds. Emulation on a busy machine is slow.
 await() {
-  local end=$((SECONDS + 900))
+  local end=$((SECONDS + ${patience:-900}))
   until "$@" >await.log 2>&1; do
     if [ $SECONDS -gt $end ]; then
       echo "waited in vain for: $*" | cat - await.log >&2
       return 1
     fi
-    sleep 3
+    sleep 1
   done
 }
 

@@ -11,8 +11,9 @@ call() {
   local code
   for _ in {1..10}; do
     code=0
-    grpcurl -plaintext -connect-timeout 300 -max-time 600 -import-path "$here" -import-path "$here/../src/main/proto" \
-      -proto controller.proto -d "{$2}" "$guest:9000" "csi.v1.Controller/$1" || code=$?
+    grpcurl -plaintext -connect-timeout 300 -max-time 600 -import-path "$here/../kubelet" \
+      -import-path "$here/../src/main/proto" -proto controller.proto \
+      -d "{$2}" "$guest:9000" "csi.v1.Controller/$1" || code=$?
     # The sidecars repeat every call that fails. Here only UNAVAILABLE is expected, and NOT_FOUND while a gateway joins.
     case $((code - 64)) in 14 | 5) ;; *) break ;; esac
   done

@@ -1,3 +1,14 @@
+# Generated from the Helm chart by ops/helm/manifests.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: mirach-controller
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels: {app.kubernetes.io/name: mirach-controller}
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -13,7 +24,8 @@ spec:
     spec:
       serviceAccountName: mirach-controller
       priorityClassName: system-cluster-critical
-      nodeSelector: {kubernetes.io/os: linux}
+      nodeSelector:
+        kubernetes.io/os: linux
       enableServiceLinks: false
       topologySpreadConstraints:
         - maxSkew: 1
@@ -39,7 +51,12 @@ spec:
                 configMapKeyRef: {name: mirach, key: endpoints}
             - {name: MIRACH_CA, value: /etc/mirach/ca.pem}
           resources:
-            requests: {cpu: 20m, memory: 256Mi}
+            requests:
+              cpu: 20m
+              memory: 256Mi
+          readinessProbe:
+            exec: {command: [test, -S, /csi/csi.sock]}
+            timeoutSeconds: 10
           securityContext: &unprivileged
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -78,5 +95,10 @@ spec:
       volumes:
         - {name: socket, emptyDir: {}}
         - {name: tmp, emptyDir: {}}
-        - {name: cluster, configMap: {name: mirach}}
-        - {name: token, secret: {secretName: mirach-token, defaultMode: 0440}}
+        # The pod waits until the listed items exist.
+        - {name: cluster, configMap: {name: mirach, items: [{key: ca.pem, path: ca.pem}]}}
+        - name: token
+          secret:
+            secretName: "mirach-token"
+            items: [{key: token, path: token}]
+            defaultMode: 0440

@@ -1,3 +1,4 @@
+# Generated from the Helm chart by ops/helm/manifests.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -5,6 +6,19 @@ metadata:
   labels:
     # The gateway and the node plug-in use the host's network and folders.
     pod-security.kubernetes.io/enforce: privileged
+---
+apiVersion: storage.k8s.io/v1
+kind: StorageClass
+metadata:
+  name: "mirach"
+  annotations:
+    # KubeVirt's importer then clones a claim without a temporary snapshot.
+    cdi.kubevirt.io/clone-strategy: csi-clone
+provisioner: csi.mirach.io
+allowVolumeExpansion: true
+reclaimPolicy: Delete
+# Every node reaches every volume.
+volumeBindingMode: Immediate
 ---
 apiVersion: storage.k8s.io/v1
 kind: CSIDriver
@@ -16,16 +30,3 @@ spec:
   podInfoOnMount: false
   fsGroupPolicy: File
   volumeLifecycleModes: [Persistent]
----
-apiVersion: storage.k8s.io/v1
-kind: StorageClass
-metadata:
-  name: mirach
-  annotations:
-    # KubeVirt's importer then clones a claim without a temporary snapshot.
-    cdi.kubevirt.io/clone-strategy: csi-clone
-provisioner: csi.mirach.io
-allowVolumeExpansion: true
-reclaimPolicy: Delete
-# Every node reaches every volume.
-volumeBindingMode: Immediate

@@ -1,3 +1,4 @@
+# Generated from the Helm chart by ops/helm/manifests.
 # Serves the volumes of its node to the node's kernel, at 127.0.0.1:4420.
 apiVersion: apps/v1
 kind: DaemonSet
@@ -18,7 +19,8 @@ spec:
       dnsPolicy: Default
       automountServiceAccountToken: false
       enableServiceLinks: false
-      nodeSelector: {kubernetes.io/os: linux}
+      nodeSelector:
+        kubernetes.io/os: linux
       tolerations:
         - operator: Exists
       containers:
@@ -40,7 +42,9 @@ spec:
                 configMapKeyRef: {name: mirach, key: endpoints}
           # No limits and no probes: a gateway that is throttled or killed holds up every volume of its node.
           resources:
-            requests: {cpu: 100m, memory: 512Mi}
+            requests:
+              cpu: 100m
+              memory: 512Mi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -54,5 +58,6 @@ spec:
       volumes:
         # The gateway's key is the node's identity. It lies in a subfolder, since the kubelet opens this one to all.
         - {name: state, hostPath: {path: /var/lib/mirach-csi, type: DirectoryOrCreate}}
-        - {name: cluster, configMap: {name: mirach}}
+        # The pod waits until the listed items exist.
+        - {name: cluster, configMap: {name: mirach, items: [{key: ca.pem, path: ca.pem}]}}
         - {name: tmp, emptyDir: {}}

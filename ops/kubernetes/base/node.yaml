@@ -1,3 +1,4 @@
+# Generated from the Helm chart by ops/helm/manifests.
 # Connects, formats and mounts volumes for the kubelet. No I/O passes through it, so it may restart at any time.
 apiVersion: apps/v1
 kind: DaemonSet
@@ -16,7 +17,8 @@ spec:
       dnsPolicy: Default
       automountServiceAccountToken: false
       enableServiceLinks: false
-      nodeSelector: {kubernetes.io/os: linux}
+      nodeSelector:
+        kubernetes.io/os: linux
       tolerations:
         - operator: Exists
       containers:
@@ -35,7 +37,12 @@ spec:
               valueFrom:
                 fieldRef: {fieldPath: spec.nodeName}
           resources:
-            requests: {cpu: 10m, memory: 192Mi}
+            requests:
+              cpu: 10m
+              memory: 192Mi
+          readinessProbe:
+            exec: {command: [test, -S, /var/lib/kubelet/plugins/csi.mirach.io/csi.sock]}
+            timeoutSeconds: 10
           securityContext:
             privileged: true
           volumeMounts:

@@ -1,4 +1,5 @@
-# The rights of the controller's sidecars. Mirach's own containers never call Kubernetes' API.
+# Generated from the Helm chart by ops/helm/manifests.
+# The rights of the controller's sidecars. The driver itself never calls Kubernetes' API.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -42,7 +43,8 @@ metadata:
   name: mirach-controller
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: mirach-controller}
 subjects:
-  - {kind: ServiceAccount, name: mirach-controller}
+  - kind: ServiceAccount
+    name: mirach-controller
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -59,4 +61,5 @@ metadata:
   name: mirach-leader-election
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: mirach-leader-election}
 subjects:
-  - {kind: ServiceAccount, name: mirach-controller}
+  - kind: ServiceAccount
+    name: mirach-controller

@@ -1,3 +1,4 @@
+# Generated from the Helm chart by ops/helm/manifests.
 apiVersion: snapshot.storage.k8s.io/v1
 kind: VolumeSnapshotClass
 metadata:

@@ -1,3 +1,4 @@
+# Generated from the Helm chart by ops/helm/manifests.
 # Snapshots. They stand apart because kubectl refuses the class in a cluster without the snapshot CRDs.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
@@ -24,10 +25,16 @@ patches:
     patch: |
       - op: add
         path: /rules/-
-        value: {apiGroups: [snapshot.storage.k8s.io], resources: [volumesnapshots], verbs: [get]}
+        value:
+          apiGroups: [snapshot.storage.k8s.io]
+          resources: [volumesnapshots]
+          verbs: [get]
       - op: add
         path: /rules/-
-        value: {apiGroups: [snapshot.storage.k8s.io], resources: [volumesnapshotclasses], verbs: [get, list, watch]}
+        value:
+          apiGroups: [snapshot.storage.k8s.io]
+          resources: [volumesnapshotclasses]
+          verbs: [get, list, watch]
       - op: add
         path: /rules/-
         value:

@@ -283,7 +283,16 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule csi =
-            knowsOnly("ops.csi", "admin", "host", "cli", "config", "tls", "protocol", "model");
+            knowsOnly(
+                    "ops.csi",
+                    "ops.storagepod",
+                    "admin",
+                    "host",
+                    "cli",
+                    "config",
+                    "tls",
+                    "protocol",
+                    "model");
 
     @ArchTest static final ArchRule csiRpc = partKnowsOnly(CSI, "rpc", "wire");
     @ArchTest static final ArchRule csiController = partKnowsOnly(CSI, "controller", "rpc", "wire");

@@ -1,6 +1,8 @@
 package io.mirach.ops.csi;
 
 import io.mirach.cli.CommandProvider;
+import io.mirach.ops.storagepod.AgentCommand;
+import io.mirach.ops.storagepod.PreStopCommand;
 import java.util.List;
 import picocli.CommandLine.Command;
 
@@ -13,7 +15,9 @@ public final class CsiCommands implements CommandProvider {
             subcommands = {
                 CsiControllerCommand.class,
                 CsiNodeCommand.class,
-                CsiGatewayCommand.class
+                CsiGatewayCommand.class,
+                AgentCommand.class,
+                PreStopCommand.class
             })
     static final class Csi {}
 

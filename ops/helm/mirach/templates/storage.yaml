@@ -1,0 +1,181 @@
+{{- if .Values.storage.enabled }}
+{{- $storage := .Values.storage }}
+{{- $disks := untilStep 1 (include "mirach.disks" . | add1 | int) 1 }}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: mirach-storage
+  namespace: {{ quote .Release.Namespace }}
+data:
+  {{- range include "mirach.replicas" . | int | until }}
+  {{- $name := printf "mirach-storage-%d" . }}
+  {{- $host := include "mirach.host" (list $ .) }}
+  {{ $name }}.yaml: |
+    name: {{ $name }}
+    http-address: {{ $host }}:7480
+    native-address: {{ $host }}:7481
+    raft-address: {{ $host }}:7482
+    state-dir: /state/mirach
+    data-dirs:
+      {{- range $disks }}
+      - /disks/{{ . }}/mirach
+      {{- end }}
+    {{- with mergeOverwrite (deepCopy ($storage.config | default dict)) (dig $name dict ($storage.nodeConfig | default dict)) }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+  {{- end }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: mirach-storage
+  namespace: {{ quote .Release.Namespace }}
+spec:
+  clusterIP: None
+  # Nodes must find each other to become ready.
+  publishNotReadyAddresses: true
+  selector: {app.kubernetes.io/name: mirach-storage}
+  ports:
+    - {name: https, port: 7480}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: mirach-storage
+  namespace: {{ quote .Release.Namespace }}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app.kubernetes.io/name: mirach-storage}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: mirach-storage
+  namespace: {{ quote .Release.Namespace }}
+spec:
+  replicas: {{ include "mirach.replicas" . }}
+  serviceName: mirach-storage
+  # No pod becomes ready alone. Updates still take one pod at a time.
+  podManagementPolicy: Parallel
+  updateStrategy: {type: RollingUpdate}
+  minReadySeconds: {{ int $storage.minReadySeconds }}
+  persistentVolumeClaimRetentionPolicy: {whenDeleted: Retain, whenScaled: Retain}
+  selector:
+    matchLabels: {app.kubernetes.io/name: mirach-storage}
+  template:
+    metadata:
+      labels: {app.kubernetes.io/name: mirach-storage}
+      annotations:
+        kubectl.kubernetes.io/default-container: node
+        mirach.io/config: {{ list $storage.config $storage.nodeConfig .Values.clusterDomain | toJson | sha256sum | quote }}
+    spec:
+      serviceAccountName: mirach-storage
+      priorityClassName: {{ quote $storage.priorityClassName }}
+      terminationGracePeriodSeconds: {{ int $storage.terminationGracePeriodSeconds }}
+      enableServiceLinks: false
+      {{- include "mirach.placement" (list . $storage) | nindent 6 }}
+      {{- if $storage.antiAffinity }}
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {app.kubernetes.io/name: mirach-storage}
+      {{- end }}
+      # No fsGroup: it would open the private key to a group, which the node refuses.
+      securityContext:
+        runAsUser: 7480
+        runAsGroup: 7480
+        seccompProfile: {type: RuntimeDefault}
+      initContainers:
+        # All have one name, so that a volume in the wrong place is refused, and does not look empty.
+        - name: directories
+          image: {{ include "mirach.image" . }}
+          command: [sh, -ec, 'mkdir -p -m 700 "$@"; chown -h 7480:7480 "$@"', sh]
+          args:
+            - /state/mirach
+            {{- range $disks }}
+            - /disks/{{ . }}/mirach
+            {{- end }}
+          resources:
+            requests: {cpu: 10m, memory: 16Mi}
+          securityContext:
+            runAsUser: 0
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL], add: [CHOWN, DAC_OVERRIDE]}
+          volumeMounts: &mounts
+            - {name: config, mountPath: /etc/mirach, readOnly: true}
+            - {name: tmp, mountPath: /tmp}
+            - {name: state, mountPath: /state}
+            {{- range $disks }}
+            - {name: disk-{{ . }}, mountPath: /disks/{{ . }}}
+            {{- end }}
+        # A sidecar, so that it keeps working while the node waits to stop.
+        - name: agent
+          restartPolicy: Always
+          image: {{ include "mirach.image" . }}
+          args: [csi, storage-agent, --placement-groups={{ int $storage.placementGroups }}]
+          env:
+            - &socket {name: MIRACH_ENDPOINT, value: "unix:/state/mirach/admin.sock"}
+          readinessProbe:
+            httpGet: {port: 7479}
+            periodSeconds: 2
+            timeoutSeconds: 5
+          resources:
+            requests: {cpu: 10m, memory: 128Mi}
+          securityContext: &unprivileged
+            runAsNonRoot: true
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: tmp, mountPath: /tmp}
+            - {name: state, mountPath: /state, readOnly: true}
+      containers:
+        - name: node
+          image: {{ include "mirach.image" . }}
+          args: [node, start, --config=/etc/mirach/$(POD_NAME).yaml]
+          env:
+            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - *socket
+            {{- include "mirach.java" (list . $storage) }}
+          ports:
+            - {name: https, containerPort: 7480}
+          # Opening large or full disks may take long. Neither probe needs a quorum.
+          startupProbe:
+            httpGet: {path: /healthz, port: 7480}
+            periodSeconds: 5
+            timeoutSeconds: 5
+            failureThreshold: 720
+          livenessProbe:
+            httpGet: {path: /healthz, port: 7480}
+            periodSeconds: 30
+            timeoutSeconds: 20
+            failureThreshold: 6
+            terminationGracePeriodSeconds: 60
+          lifecycle:
+            preStop:
+              exec: {command: [mirach, csi, storage-pre-stop]}
+          terminationMessagePolicy: FallbackToLogsOnError
+          resources: {{- toYaml $storage.resources | nindent 12 }}
+          securityContext: *unprivileged
+          volumeMounts: *mounts
+      volumes:
+        - {name: config, configMap: {name: mirach-storage}}
+        - {name: tmp, emptyDir: {}}
+  volumeClaimTemplates:
+    - metadata: {name: state}
+      spec:
+        storageClassName: {{ and $storage.className ($storage.stateClassName | default $storage.className) | quote }}
+        accessModes: [ReadWriteOnce]
+        resources: {requests: {storage: 1Gi}}
+    {{- range $disks }}
+    - metadata: {name: disk-{{ . }}}
+      spec:
+        storageClassName: {{ quote $storage.className }}
+        accessModes: [ReadWriteOnce]
+        resources: {requests: {storage: {{ empty $storage.hosts | ternary $storage.size "1Gi" }}}}
+    {{- end }}
+{{- end }}

@@ -1,0 +1,102 @@
+# docs/kubernetes.md and docs/kubernetes-storage.md have the steps.
+
+image:
+  # Required: where you pushed the image of 'ops/package --image'.
+  registry: ""
+  repository: mirach
+  # Default: the chart's appVersion.
+  tag: ""
+  # The names of Secrets.
+  pullSecrets: []
+
+sidecars:
+  # Default: image.registry.
+  registry: ""
+  provisioner: sig-storage/csi-provisioner:v5.3.0
+  attacher: sig-storage/csi-attacher:v4.9.0
+  resizer: sig-storage/csi-resizer:v1.14.0
+  snapshotter: sig-storage/csi-snapshotter:v8.3.0
+
+# An existing Mirach cluster. Leave this empty with storage.enabled.
+cluster:
+  # The http-address of three or more storage nodes.
+  endpoints: []
+  # The output of 'mirach ca show --pem'.
+  ca: ""
+  # A token of the role platform, or else the name of your own Secret that has one under the key 'token'.
+  token: ""
+  tokenSecret: ""
+
+# Storage nodes inside Kubernetes.
+storage:
+  enabled: false
+
+  # Either name the machines, by their label kubernetes.io/hostname, and the mount points of the disks on each.
+  # The first host runs mirach-storage-0. Never reorder these lists.
+  hosts: []
+  paths: []
+  # On each host, for the node's private key.
+  statePath: /var/lib/mirach-storage
+
+  # Or claim the disks from a class of local volumes.
+  className: ""
+  replicas: 3
+  disks: 1
+  size: 100Gi
+  # For a claim of 1Gi with the node's private key. Default: className.
+  stateClassName: ""
+
+  # A fixed number for the default pool of a new cluster. With 0, it grows with the disks.
+  placementGroups: 0
+  # Further keys of docs/configuration.md for all nodes, and by pod: {mirach-storage-0: {zone: a}}.
+  config: {}
+  nodeConfig: {}
+  # With false, nodes may share a machine, whose loss then loses data. Only for trials.
+  antiAffinity: true
+  # The pause between two pods of an update, in which DNS caches learn the new address.
+  minReadySeconds: 30
+  # How long a deleted pod keeps serving while a placement group needs it for its quorum.
+  terminationGracePeriodSeconds: 3600
+  priorityClassName: system-cluster-critical
+  nodeSelector: {}
+  tolerations: []
+  # See docs/memory.md. Without a memory limit, the read cache takes up to 4 GiB more.
+  resources:
+    requests: {cpu: 500m, memory: 2Gi}
+  javaOptions: ""
+
+storageClass:
+  create: true
+  name: mirach
+  default: false
+  reclaimPolicy: Delete
+  parameters: {}
+
+snapshots:
+  # Needs the snapshot CRDs and their controller.
+  enabled: false
+
+controller:
+  replicas: 2
+  nodeSelector: {}
+  tolerations: []
+  resources:
+    requests: {cpu: 20m, memory: 256Mi}
+  javaOptions: ""
+
+# The node plug-in. Gateways run on the same nodes.
+node:
+  kubeletDir: /var/lib/kubelet
+  nodeSelector: {}
+  tolerations:
+    - operator: Exists
+  resources:
+    requests: {cpu: 10m, memory: 192Mi}
+  javaOptions: ""
+
+gateway:
+  resources:
+    requests: {cpu: 100m, memory: 512Mi}
+  javaOptions: ""
+
+clusterDomain: cluster.local

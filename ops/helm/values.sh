@@ -1,0 +1,33 @@
+# shellcheck shell=bash disable=SC2154 # check sets the variables
+# What the chart makes of wrong and odd values.
+
+render() {
+  helm template site "$here/mirach" --values values.yaml "$@"
+}
+
+# refused TEXT COMMAND...: it fails, and says that.
+refused() {
+  ! "${@:2}" >refusal 2>&1 && grep -F -- "$1" refusal && return
+  echo "${*:2}: expected a failure with '$1'" | cat - refusal >&2
+  return 1
+}
+
+check_values() {
+  # shellcheck disable=SC2016 # it must stay as it is
+  local odd=$'no: "a" #\\ {{ b }}\n---\n- $(c)' jar=("$home"/lib/mirach-ops-*.jar)
+  helm lint --strict --kube-version "$version" "$here/mirach" --values values.yaml
+  expect "${jar[0]##*/}" sed -n 's/^appVersion: "\(.*\)"/mirach-ops-\1.jar/p' "$here/mirach/Chart.yaml"
+  set -- render --kube-version "$version"
+  refused 'set image.registry' "$@" --set image.registry=
+  refused 'set storage.enabled=true' "$@" --set storage.enabled=false
+  refused 'at least three' "$@" --set 'storage.hosts={a,b}'
+  refused 'twice' "$@" --set 'storage.hosts={a,b,a}'
+  refused 'set either' "$@" --set storage.className=local
+  refused 'sets state-dir itself' "$@" --set storage.config.state-dir=/tmp
+  refused paths "$@" --set 'storage.paths={/a/../b}'
+  refused replikas "$@" --set storage.replikas=5
+  jq -n --arg odd "$odd" '{storageClass: {name: "007", parameters: {pool: $odd, readIops: 2000000}},
+    storage: {hosts: ["1", "true", "null"], javaOptions: $odd, config: {zone: $odd}}}' >odd.json
+  "$@" --values odd.json | kubectl create --dry-run=server -o json -f - |
+    jq -se --arg odd "$odd" 'any(.parameters == {pool: $odd, readIops: "2000000"})'
+}

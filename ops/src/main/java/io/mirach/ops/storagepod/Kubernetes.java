@@ -1,0 +1,187 @@
+package io.mirach.ops.storagepod;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.mirach.config.ConfigText;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.Json;
+import io.mirach.protocol.MirachException;
+import io.mirach.protocol.scheduler.Scheduler;
+import io.mirach.tls.Pem;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.UnaryOperator;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
+
+/** Kubernetes' API in this pod's namespace, called as its service account. Blocks. */
+final class Kubernetes {
+    private static final Path ACCOUNT = Path.of("/var/run/secrets/kubernetes.io/serviceaccount");
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    private final String server;
+    private final String namespace;
+    private final HttpClient http;
+
+    Kubernetes(Map<String, String> environment) {
+        String host = environment.get("KUBERNETES_SERVICE_HOST");
+        if (host == null) {
+            throw new MirachException(ErrorCode.INVALID_CONFIG, "this command runs only in a pod")
+                    .withRemedy("install the Helm chart; see docs/kubernetes-storage.md");
+        }
+        server =
+                "https://"
+                        + (host.contains(":") ? "[" + host + "]" : host)
+                        + ":"
+                        + environment.getOrDefault("KUBERNETES_SERVICE_PORT", "443");
+        namespace = account("namespace");
+        // With HTTP/2, a connection to a dead API server would outlive its requests' timeouts.
+        http =
+                HttpClient.newBuilder()
+                        .version(HttpClient.Version.HTTP_1_1)
+                        .sslContext(trusting(account("ca.crt")))
+                        .build();
+    }
+
+    private static String account(String file) {
+        return ConfigText.read(ACCOUNT.resolve(file)).strip();
+    }
+
+    private static SSLContext trusting(String pem) {
+        try {
+            KeyStore store = KeyStore.getInstance("PKCS12");
+            store.load(null, null);
+            for (X509Certificate authority : Pem.certificates(pem)) {
+                store.setCertificateEntry("ca-" + store.size(), authority);
+            }
+            TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
+            trust.init(store);
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(null, trust.getTrustManagers(), null);
+            return context;
+        } catch (GeneralSecurityException | IOException e) {
+            throw new IllegalStateException("every Java has PKIX", e);
+        }
+    }
+
+    Entries secret(String name) {
+        return new Stored(
+                "secrets/" + name,
+                text -> Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8)),
+                text -> new String(Base64.getDecoder().decode(text), StandardCharsets.UTF_8));
+    }
+
+    Entries configMap(String name) {
+        return new Stored("configmaps/" + name, text -> text, text -> text);
+    }
+
+    /** Whether a StatefulSet is scaled to zero or uninstalled. False if that cannot be told. */
+    boolean isShutDown(String statefulSet) {
+        try {
+            JsonNode set =
+                    call("apis/apps", "statefulsets/" + statefulSet, HttpRequest.newBuilder());
+            return set.at("/spec/replicas").asInt() == 0
+                    || set.path("metadata").has("deletionTimestamp");
+        } catch (MirachException e) {
+            // Uninstalling also deletes the service account and its role.
+            return e.code() == ErrorCode.INVALID_CONFIG;
+        }
+    }
+
+    private JsonNode call(String group, String object, HttpRequest.Builder request) {
+        request.uri(URI.create(server + "/" + group + "/v1/namespaces/" + namespace + "/" + object))
+                // The kubelet replaces the token before it expires.
+                .header("Authorization", "Bearer " + account("token"))
+                .timeout(TIMEOUT);
+        try {
+            var response =
+                    Scheduler.get(
+                            http.sendAsync(
+                                    request.build(), HttpResponse.BodyHandlers.ofByteArray()),
+                            2 * TIMEOUT.toSeconds(),
+                            TimeUnit.SECONDS);
+            if (response.statusCode() == 200) {
+                return Json.mapper().readTree(response.body());
+            }
+            // The body may quote the request, and so a secret.
+            throw new MirachException(
+                    switch (response.statusCode()) {
+                        case 401, 403, 404 -> ErrorCode.INVALID_CONFIG;
+                        case 409 -> ErrorCode.CONFLICT;
+                        default -> ErrorCode.UNREACHABLE;
+                    },
+                    "Kubernetes answers " + response.statusCode() + " for " + object);
+        } catch (IOException quotesBody) {
+            throw new MirachException(
+                    ErrorCode.MALFORMED, "Kubernetes sends no JSON for " + object);
+        } catch (ExecutionException | TimeoutException e) {
+            throw new MirachException(
+                    ErrorCode.UNREACHABLE, "Kubernetes does not answer at " + server + ": " + e, e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new MirachException(ErrorCode.SHUTTING_DOWN, "interrupted", e);
+        }
+    }
+
+    // Confined to one thread.
+    private final class Stored implements Entries {
+        private final String object;
+        private final UnaryOperator<String> encode;
+        private final UnaryOperator<String> decode;
+        private JsonNode state;
+
+        Stored(String object, UnaryOperator<String> encode, UnaryOperator<String> decode) {
+            this.object = object;
+            this.encode = encode;
+            this.decode = decode;
+            this.state = call("api", object, HttpRequest.newBuilder());
+        }
+
+        @Override
+        public Map<String, String> all() {
+            Map<String, String> all = new TreeMap<>();
+            state.path("data")
+                    .properties()
+                    .forEach(
+                            entry ->
+                                    all.put(
+                                            entry.getKey(),
+                                            decode.apply(entry.getValue().asText())));
+            return all;
+        }
+
+        @Override
+        public void write(String key, Optional<String> value) {
+            ObjectNode patch = Json.mapper().createObjectNode();
+            patch.putObject("metadata")
+                    .set("resourceVersion", state.at("/metadata/resourceVersion"));
+            patch.putObject("data").put(key, value.map(encode).orElse(null));
+            state =
+                    call(
+                            "api",
+                            object,
+                            HttpRequest.newBuilder()
+                                    .header("Content-Type", "application/merge-patch+json")
+                                    .header("User-Agent", "mirach")
+                                    .method(
+                                            "PATCH",
+                                            HttpRequest.BodyPublishers.ofString(patch.toString())));
+        }
+    }
+}
