@@ -85,6 +85,10 @@ final class ServedHosts implements SubsystemCatalog {
                                 order.subsystemNqn(), nqn -> subsystem(image, volume, order));
                 served.follow(order, volume.sizeBytes());
                 served.follow(access.reservationState());
+                access.heldFor(order.host())
+                        .map(Attachment::epoch)
+                        .filter(access.reservationState()::isPreempted)
+                        .ifPresent(served::preempted);
             }
         }
         secrets.keySet().retainAll(ordered);

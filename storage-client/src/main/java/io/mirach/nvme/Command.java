@@ -28,6 +28,9 @@ public final class Command extends Reservation {
     final int dword12;
     final int dword13;
 
+    /** {@link Subsystem#preemptedEpoch} when it arrived. */
+    long preemptedEpoch;
+
     private final int descriptor;
     private final long inlineOffsetBytes;
     private ByteBuf data = Unpooled.EMPTY_BUFFER;

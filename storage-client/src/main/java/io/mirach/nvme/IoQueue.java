@@ -72,6 +72,7 @@ final class IoQueue implements Queue {
     @Override
     public void onCommand(Command command) {
         openCommands++;
+        command.preemptedEpoch = controller.subsystem.preemptedEpoch();
         Status verdict = BlockCommands.judge(command, controller.subsystem);
         if (verdict == Status.SUCCESS) {
             withoutMemory.add(command);
@@ -168,6 +169,12 @@ final class IoQueue implements Queue {
     }
 
     private void start(Command command) {
+        if (command.preemptedEpoch != controller.subsystem.preemptedEpoch()
+                && BlockCommands.changes(command)
+                && !ReservationCommands.includes(command)) {
+            finish(command, Status.RESERVATION_CONFLICT);
+            return;
+        }
         VolumeIo volume = controller.beginRequest();
         if (volume == null) {
             if (controller.letsWait()) {

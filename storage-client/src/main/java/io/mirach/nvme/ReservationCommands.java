@@ -49,9 +49,11 @@ final class ReservationCommands {
         if (command.opcode != REPORT) {
             boolean reservedPersistence =
                     command.opcode == REGISTER && command.dword10 >>> 30 == 1; // CPTPL
+            // The block layer of Linux sends two keys with every command.
+            boolean oneKey = command.opcode == RELEASE && command.lengthBytes == 8;
             return action(command).isEmpty() || reservedPersistence
                     ? Status.INVALID_FIELD
-                    : command.bringsData(command.opcode == RELEASE ? 8 : 16);
+                    : command.bringsData(oneKey ? 8 : 16);
         }
         long bytes = 4 * (Integer.toUnsignedLong(command.dword10) + 1);
         if (bytes > Pdu.MAX_TRANSFER_BYTES) {

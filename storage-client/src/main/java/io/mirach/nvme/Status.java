@@ -49,6 +49,7 @@ public enum Status {
             case NO_SPACE -> CAPACITY_EXCEEDED;
             case OUT_OF_RANGE -> OUT_OF_RANGE;
             case RESERVATION_CONFLICT -> RESERVATION_CONFLICT;
+            case UNSUPPORTED_VERSION -> INVALID_OPCODE;
             case INVALID_ARGUMENT -> INVALID_FIELD;
             case READ_ONLY -> WRITE_PROTECTED;
             case CHECKSUM_MISMATCH, DAMAGED_BLOCK, BLOCK_LOST -> changes ? WRITE_FAULT : READ_ERROR;

@@ -2,6 +2,7 @@ package io.mirach.nvme;
 
 import io.mirach.client.VolumeIo;
 import io.mirach.model.Attachment;
+import io.mirach.model.Epoch;
 import io.mirach.model.HostOrder;
 import io.mirach.model.PathState;
 import io.mirach.model.ReservationState;
@@ -59,6 +60,7 @@ public final class Subsystem {
     private final Cluster cluster;
     private volatile HostOrder order;
     private volatile long sizeBytes;
+    private volatile long preemptedEpoch;
     private @Nullable VolumeIo volume;
     // At most one for each pair of addresses. Only the active one can be bound.
     private final List<Controller> controllers = new CopyOnWriteArrayList<>();
@@ -132,6 +134,16 @@ public final class Subsystem {
             }
         }
         reservations = now.current();
+    }
+
+    /** Aborts the writes that wait in the host's queues, once for each epoch. */
+    public void preempted(Epoch epoch) {
+        preemptedEpoch = epoch.value();
+    }
+
+    /** The last under which the host was preempted; 0 if none. */
+    long preemptedEpoch() {
+        return preemptedEpoch;
     }
 
     /** Does what is due by now. To be called a few times a second. */

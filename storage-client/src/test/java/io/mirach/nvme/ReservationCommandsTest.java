@@ -5,6 +5,7 @@ import static io.mirach.nvme.RawHost.DO_NOT_RETRY;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.Attachment;
+import io.mirach.model.Epoch;
 import io.mirach.model.ReservationState;
 import io.mirach.model.Reservations;
 import io.mirach.model.Reservations.Registrant;
@@ -90,6 +91,37 @@ class ReservationCommandsTest {
 
             assertThat(Stream.generate(() -> notification(host)).limit(5))
                     .containsExactly("1 1 3", "2 2 2", "3 3 1", "4 2 0", "0 0 0");
+        }
+    }
+
+    /** The block layer of Linux sends two keys with every command, and nvme-cli one. */
+    @ParameterizedTest
+    @CsvSource({"8", "16"})
+    void aReleaseMayBringAnUnusedKey(int bytes) {
+        try (OneSubsystem target = target(Attachment.Mode.SHARED)) {
+            target.attach();
+            RawHost io = target.connect(false).io();
+            io.send(io.pdus.command(entry(0x15, 1, 1, bytes, 0x100), new byte[bytes]));
+
+            // It has reached the test's volume, which has no reservations.
+            assertThat(io.answer().status()).isEqualTo(0x02 | DO_NOT_RETRY);
+        }
+    }
+
+    @Test
+    void aWriteThatWaitedThroughAPreemptNeverStarts() {
+        try (OneSubsystem target = target(Attachment.Mode.SHARED)) {
+            target.attach();
+            RawHost io = target.connect(false).io();
+            io.send(HostPdus.io(0x01, 1, 0, 4096));
+            int tag = io.readyToTransfer();
+
+            target.subsystem.preempted(new Epoch(1));
+            io.send(io.pdus.data(1, tag, 0, true, OneSubsystem.filled(4096, 1)));
+
+            assertThat(io.answer().status()).isEqualTo(0x83 | DO_NOT_RETRY);
+            io.sendWrite(2, 0, OneSubsystem.filled(512, 1));
+            assertThat(io.answer().status()).isZero();
         }
     }
 }

@@ -21,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An unbroken series of epochs that one gateway holds for a host of a shared volume. A reservation
@@ -43,8 +44,8 @@ final class HostEpochs {
         final AttachedSession session;
         final Attachment attachment;
 
-        /** The least access that the host had whenever the leader was asked. */
-        volatile Access leastOfHost = Access.WRITE;
+        /** Whether the leader has said that the host was preempted, or may not write. */
+        volatile boolean excluded;
 
         /** What the leader last said of the epoch. The map forgets that once it is replaced. */
         private volatile Access admitted = Access.WRITE;
@@ -145,7 +146,7 @@ final class HostEpochs {
     CompletableFuture<Reservations> confirmed() {
         CompletableFuture<Reservations> result = new CompletableFuture<>();
         synchronized (this) {
-            if (nextLook.isPresent()) {
+            if (nextLook.filter(look -> !look.isDone()).isPresent()) {
                 return nextLook.get().copy();
             }
             nextLook = Optional.of(result);
@@ -169,12 +170,17 @@ final class HostEpochs {
             CompletableFuture<T> result, Supplier<CompletableFuture<T>> step) {
         CompletableFuture<?> before;
         synchronized (this) {
-            before = lastStep;
+            before = lastStep.isDone() ? CompletableFuture.completedFuture(null) : lastStep;
             lastStep = result;
         }
         // On the loop, or a long queue of steps that fail at once would nest.
-        before.handleAsync((done, failure) -> runningStep = result, loop)
-                .thenCompose(begun -> step.get())
+        before.handleAsync(
+                        (done, failure) -> {
+                            startStep(result, failure);
+                            return step;
+                        },
+                        loop)
+                .thenCompose(Supplier::get)
                 .whenComplete(
                         (value, failure) -> {
                             if (failure == null) {
@@ -184,6 +190,14 @@ final class HostEpochs {
                             }
                         });
         return result.copy();
+    }
+
+    /** Steps share the timeout of one that they waited for, so that their waits do not add up. */
+    private void startStep(CompletableFuture<?> result, @Nullable Throwable ofPrevious) {
+        runningStep = result;
+        if (ofPrevious instanceof MirachException e && e.code() == ErrorCode.TIMEOUT) {
+            throw e;
+        }
     }
 
     private CompletableFuture<ReservationState> look() {
@@ -214,7 +228,9 @@ final class HostEpochs {
         ReservationState state = access.reservationState();
         Access ofHost = state.current().accessOf(old.attachment);
         old.admitted = state.admitted(old.attachment);
-        old.leastOfHost = old.leastOfHost.atMost(ofHost);
+        if (ofHost != Access.WRITE || state.isPreempted(old.attachment.epoch())) {
+            old.excluded = true;
+        }
         if (old.admitted == ofHost && !old.session.closed().isDone()) {
             return CompletableFuture.completedFuture(state);
         }
@@ -271,7 +287,7 @@ final class HostEpochs {
             Throwable failure, ReservationChange change, Requester requester) {
         return switch (FutureFailure.named(failure).code()) {
             case STALE_REVISION -> attempt(change, requester);
-            case INVALID_ARGUMENT -> CompletableFuture.failedFuture(failure);
+            case UNSUPPORTED_VERSION -> CompletableFuture.failedFuture(failure);
             // The change may still be logged, until another epoch replaces this one.
             default -> end(failure);
         };

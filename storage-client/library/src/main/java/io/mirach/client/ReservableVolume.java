@@ -19,7 +19,8 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class ReservableVolume implements AttachedVolume {
-    private record View(Term term, VolumeIo io) {}
+    /** Each has its own requester, since one that lives on would keep former epochs in memory. */
+    private record View(Term term, Requester requester, VolumeIo io) {}
 
     private final HostEpochs epochs;
     private final Requester requester;
@@ -29,20 +30,32 @@ final class ReservableVolume implements AttachedVolume {
         this.epochs = epochs;
         this.requester = requester;
         this.view = viewOf(epochs.term(), requester);
+        requester.onCancel(this::cancel);
     }
 
     private static View viewOf(Term term, Requester requester) {
-        return new View(term, term.session.forRequester(requester));
+        Requester own = new Requester(requester::check);
+        return new View(term, own, term.session.forRequester(own));
     }
 
     private View view() {
         View known = view;
-        Term newest = epochs.term();
-        if (known.term() != newest) {
-            known = viewOf(newest, requester);
-            view = known;
+        return known.term() == epochs.term() ? known : newestView();
+    }
+
+    private synchronized View newestView() {
+        if (view.term() != epochs.term()) {
+            View next = viewOf(epochs.term(), requester);
+            if (requester.isCancelled()) {
+                next.requester().cancel();
+            }
+            view = next;
         }
-        return known;
+        return view;
+    }
+
+    private void cancel() {
+        newestView().requester().cancel();
     }
 
     private <T> CompletableFuture<T> run(
@@ -80,7 +93,7 @@ final class ReservableVolume implements AttachedVolume {
                 .thenCompose(
                         now ->
                                 CompletableFuture.failedFuture(
-                                        fenced.leastOfHost == Access.WRITE
+                                        !fenced.excluded
                                                 ? new MirachException(
                                                         ErrorCode.UNKNOWN_OUTCOME,
                                                         "a reservation has come and gone")

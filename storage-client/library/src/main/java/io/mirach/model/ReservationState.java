@@ -20,10 +20,11 @@ public record ReservationState(
             new ReservationState(0, "", Reservations.NONE, List.of());
 
     /**
-     * @param limit the least access that the epoch had before the last change
+     * @param limit the most access that earlier changes have left it
+     * @param preempted whether another host has preempted its host's key
      * @param madeVersion the last version that a change under this epoch led to; 0 if none did
      */
-    public record Mark(Epoch epoch, Access limit, long madeVersion) {}
+    public record Mark(Epoch epoch, Access limit, boolean preempted, long madeVersion) {}
 
     public ReservationState {
         marks = List.copyOf(marks);
@@ -33,6 +34,10 @@ public record ReservationState(
     public Access admitted(Attachment attachment) {
         return current.accessOf(attachment)
                 .atMost(markOf(attachment.epoch()).map(Mark::limit).orElse(Access.WRITE));
+    }
+
+    public boolean isPreempted(Epoch epoch) {
+        return markOf(epoch).filter(Mark::preempted).isPresent();
     }
 
     public long versionMadeBy(Epoch epoch) {

@@ -72,20 +72,8 @@ record Takeovers(
             Caller caller, Reserve request, Authenticator.Refusals refusals) {
         new AttachRights(caller, Opcode.RESERVE, refusals).requireHolder(request.gateway());
         HostCommand command = new HostCommand.ChangeReservations(request);
-        return meta.ready()
-                .thenRun(this::requireReservations)
-                .thenCompose(
-                        ready -> meta.order(caller, Opcode.RESERVE.name(), command, clock.millis()))
+        return meta.order(caller, Opcode.RESERVE.name(), command, clock.millis())
                 .thenAccept(MetaReply::orThrow);
-    }
-
-    /** Not UNSUPPORTED_VERSION, after which the gateway would try other nodes. */
-    private void requireReservations() {
-        if (meta.state().level().inForce() < ClusterLevel.RESERVATIONS) {
-            throw new MirachException(
-                    ErrorCode.INVALID_ARGUMENT,
-                    "reservations need a cluster at level " + ClusterLevel.RESERVATIONS);
-        }
     }
 
     private CompletableFuture<HostSecrets> secrets(

@@ -2,13 +2,16 @@ package io.mirach.server.metadata;
 
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
+import io.mirach.model.Epoch;
 import io.mirach.model.ReservationState;
 import io.mirach.model.ReservationState.Mark;
 import io.mirach.model.Reservations;
+import io.mirach.model.Reservations.Access;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
+import io.mirach.protocol.cluster.ReservationChange;
 import io.mirach.protocol.cluster.Reserve;
 import java.util.List;
 import java.util.Optional;
@@ -47,7 +50,7 @@ final class ReservationChanges {
         } catch (MirachException e) {
             return MetaTransition.refuse(state, e.code(), e.getMessage());
         }
-        List<Mark> marks = before.held().map(a -> mark(a, was, request)).toList();
+        List<Mark> marks = before.held().map(a -> mark(a, was, next, request)).toList();
         ReservationState now = new ReservationState(was.version() + 1, host.get(), next, marks);
         VolumeAccess after =
                 before.withReservations(Optional.of(now))
@@ -61,12 +64,22 @@ final class ReservationChanges {
                 : MetaTransition.to(state, ImageEdit.put(image, after));
     }
 
-    private static Mark mark(Attachment held, ReservationState was, Reserve request) {
-        long made =
-                held.epoch().equals(request.epoch())
-                        ? was.version() + 1
-                        : was.versionMadeBy(held.epoch());
-        return new Mark(held.epoch(), was.admitted(held), made);
+    private static Mark mark(
+            Attachment held, ReservationState was, Reservations next, Reserve request) {
+        Epoch epoch = held.epoch();
+        boolean sends = epoch.equals(request.epoch());
+        boolean loses =
+                !sends
+                        && request.change().action() == ReservationChange.Action.PREEMPT
+                        && held.nqn().flatMap(was.current()::registrant).isPresent()
+                        && held.nqn().flatMap(next::registrant).isEmpty();
+        Access had = was.admitted(held);
+        // A preempt aborts the loser's writes even if nothing is reserved.
+        return new Mark(
+                epoch,
+                loses ? had.atMost(Access.READ) : had,
+                loses || was.isPreempted(epoch),
+                sends ? was.version() + 1 : was.versionMadeBy(epoch));
     }
 
     /** Force clears what hosts have left behind, once none is mapped. */

@@ -147,6 +147,17 @@ class ReservationChangesTest {
     }
 
     @Test
+    void aPreemptFencesTheLosersEpochEvenWithoutAReservation() {
+        succeed(command(1, Action.PREEMPT, 2));
+        succeed(command(1, Action.CLEAR, 0));
+
+        assertThat(List.of(admitted(1), admitted(2), admitted(3)))
+                .containsExactly(Access.WRITE, Access.READ, Access.WRITE);
+        assertThat(access().held().filter(a -> access().reservationState().isPreempted(a.epoch())))
+                .containsExactly(held(2));
+    }
+
+    @Test
     void aRepeatedOrLateRegistrationDoesNotUndoAPreempt() {
         MetaCommand late = command(2, Action.REGISTER, 2);
         MetaCommand repeated = command(3, Action.REGISTER, 2);

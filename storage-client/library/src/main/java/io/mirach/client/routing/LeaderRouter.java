@@ -315,6 +315,11 @@ public final class LeaderRouter {
             fail(call, failure);
             return;
         }
+        // Any node that lacks it shows that the cluster's level is too low.
+        if (e.code() == ErrorCode.UNSUPPORTED_VERSION && call.request.opcode() == Opcode.RESERVE) {
+            fail(call, e);
+            return;
+        }
         call.lastFailure = e;
         if (e.code().handling() == ErrorCode.Handling.UNKNOWN && !NeverSent.caused(e)) {
             call.request.leftUnsettled();
