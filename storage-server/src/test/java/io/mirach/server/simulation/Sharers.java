@@ -2,6 +2,8 @@ package io.mirach.server.simulation;
 
 import io.mirach.admin.HostOrderRequest;
 import io.mirach.client.AttachedVolume;
+import io.mirach.client.Requester;
+import io.mirach.client.VolumeIo;
 import io.mirach.model.Attachment;
 import io.mirach.model.Block;
 import io.mirach.model.Gateway;
@@ -89,6 +91,8 @@ final class Sharers {
 
     private void contend(Host winner, Host loser) {
         Reservations.Type type = world.oneOf(List.of(Reservations.Type.values()));
+        Requester controller = new Requester();
+        VolumeIo ofController = loser.disk().forRequester(controller);
         reserve(winner, Action.REGISTER, winner.key(), type);
         reserve(loser, Action.REGISTER, loser.key(), type);
         if (report(loser).type().isPresent()) {
@@ -131,6 +135,19 @@ final class Sharers {
             reserve(winner, Action.RELEASE, 0, type);
             read(loser);
         }
+        controller.cancel();
+        ErrorCode code =
+                cluster.attempt(
+                        "a cancelled write",
+                        () ->
+                                at(
+                                        loser.gateway(),
+                                        () ->
+                                                ofController.write(
+                                                        0,
+                                                        Unpooled.wrappedBuffer(
+                                                                Guest.filled(1, 1)))));
+        world.check(code != ErrorCode.OK, () -> "a new epoch has revived a cancelled controller");
     }
 
     private void keepTrying(Host loser, Reservations.Type type) {
