@@ -50,6 +50,13 @@ start_node() {
     env -i "/run/$1/opt/node-init" "$1" "$address" >"kubelet-$1.log" 2>&1 &
 }
 
+correct_wrong_values() {
+  deploy --set storage.config.trashkeep=1d
+  await kubectl wait '--for=jsonpath={.status.containerStatuses[0].lastState.terminated.exitCode}=2' pod/mirach-storage-0
+  deploy
+  kubectl delete --timeout "${patience}s" pod/mirach-storage-{0,1}
+}
+
 in_node() {
   kubectl exec -i "mirach-storage-$1" -- "${@:2}"
 }

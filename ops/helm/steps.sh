@@ -11,6 +11,10 @@ start_kubernetes() {
   printf '%s\n' 'link set lo up' "address add "{"$outside","$guest"}" dev lo" | ip -batch -
   echo 1 >/proc/sys/net/ipv4/ip_forward
   start_control_plane
+  chmod 600 kubeconfig
+  kubectl config set-context --current --namespace=$namespace
+  kubectl create namespace $namespace
+  python3 "$here/standins/dns.py" >logs/dns 2>&1 &
   cat >driver.yaml <<EOF
 image: {registry: registry.invalid}
 sidecars: {provisioner: "busybox:check", attacher: "busybox:check", resizer: "busybox:check"}
@@ -33,9 +37,6 @@ deploy() {
 }
 
 install_chart() {
-  chmod 600 kubeconfig
-  kubectl config set-context --current --namespace=$namespace
-  python3 "$here/standins/dns.py" >logs/dns 2>&1 &
   deploy --wait --timeout "${patience}s"
   mirach status | grep CLOSED
 }
@@ -165,11 +166,20 @@ update_with_lost_disk() {
   expect "$id" field secret/mirach-cluster .data.cluster-id
 }
 
+holds_replicas() {
+  mirach ok-to-stop "mirach-storage-$1" -o json | jq -e '.groups != []'
+}
+
 scale_up_and_down() {
   local pod same=(--set storage.config.trash-keep=1d)
   pod=$(field pod/mirach-storage-2 .metadata.uid)
   deploy "${same[@]}" --set 'storage.hosts={a,b,c,d}' --wait --timeout "${patience}s"
   await refused 'is still a member' deploy "${same[@]}" --dry-run=server
+  # A rollback skips that check, so the pod itself waits for its drain.
+  await holds_replicas 3
+  helm rollback site
+  await kubectl wait '--for=jsonpath={.metadata.deletionTimestamp}' pod/mirach-storage-3
+  in_node 3 mirach node ls
   mirach node drain mirach-storage-3
   await mirach node remove mirach-storage-3
   await deploy "${same[@]}"
@@ -177,13 +187,16 @@ scale_up_and_down() {
   expect "$pod" field pod/mirach-storage-2 .metadata.uid
 }
 
-# The claims and Secrets are lost, and the disks remain. The nodes return with a further disk.
+# The claims and Secrets are lost, and the disks remain. The nodes return with a further disk, from a storage class.
 delete_namespace() {
   local id
   id=$(field secret/mirach-cluster .data.cluster-id)
   kubectl delete --timeout "${patience}s" namespace/$namespace
   kubectl delete pv --all
-  deploy --set 'storage.paths={/mnt/disk,/mnt/more}' --wait --timeout "${patience}s"
+  render --kube-version "$version" --set 'storage.paths={/mnt/disk,/mnt/more}' --show-only templates/storage-volumes.yaml |
+    sed s/mirach-local/local/ | kubectl create -f -
+  deploy --set-json 'storage.hosts=[],storage.paths=[]' --set storage.className=local,storage.disks=2,storage.size=1Gi \
+    --wait --timeout "${patience}s"
   expect "$id" field secret/mirach-cluster .data.cluster-id
   mirach disk add mirach-storage-0 /disks/2/mirach
   mirach disk add mirach-storage-1 /disks/2/mirach
@@ -211,5 +224,6 @@ use_existing_cluster() {
   reach_controller
   claim_volumes
   enrol_gateway
-  deploy --reuse-values --set gateway.javaOptions=-Xss2m --wait --timeout 40s
+  deploy --reuse-values --set gateway.javaOptions=-Xss2m --timeout "${patience}s" \
+    "--wait$([[ $MIRACH_HELM = 3* ]] || echo '=legacy')"
 }

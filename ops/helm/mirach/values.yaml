@@ -46,17 +46,19 @@ storage:
   # For a claim of 1Gi with the node's private key. Default: className.
   stateClassName: ""
 
-  # A fixed number for the default pool of a new cluster. With 0, it grows with the disks.
+  # A fixed number for the default pool of a new cluster, which must fit its first three nodes.
+  # With 0, it grows with the disks.
   placementGroups: 0
   # Further keys of docs/configuration.md for all nodes, and by pod: {mirach-storage-0: {zone: a}}.
+  # A change of config restarts the pods. After a change of nodeConfig, delete that pod.
   config: {}
   nodeConfig: {}
   # With false, nodes may share a machine, whose loss then loses data. Only for trials.
   antiAffinity: true
   # The pause between two pods of an update, in which DNS caches learn the new address.
   minReadySeconds: 30
-  # How long a deleted pod keeps serving while a placement group needs it for its quorum.
-  terminationGracePeriodSeconds: 3600
+  # How long a deleted pod keeps serving while a placement group needs it for its quorum: a week.
+  terminationGracePeriodSeconds: 604800
   priorityClassName: system-cluster-critical
   nodeSelector: {}
   tolerations: []

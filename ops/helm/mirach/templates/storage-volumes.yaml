@@ -10,6 +10,8 @@ metadata:
   annotations: {helm.sh/resource-policy: keep}
 spec:
   claimRef: {namespace: {{ quote $.Release.Namespace }}, name: {{ $claim }}}
+  # Only a name, which keeps the claims from binding other volumes.
+  storageClassName: mirach-local
   # Nominal: a node uses the whole file system.
   capacity: {storage: 1Gi}
   accessModes: [ReadWriteOnce]

@@ -58,7 +58,8 @@ spec:
   serviceName: mirach-storage
   # No pod becomes ready alone. Updates still take one pod at a time.
   podManagementPolicy: Parallel
-  updateStrategy: {type: RollingUpdate}
+  # With a partition, a pod that is deleted during an update returns with the new template.
+  updateStrategy: {type: RollingUpdate, rollingUpdate: {partition: 0}}
   minReadySeconds: {{ int $storage.minReadySeconds }}
   persistentVolumeClaimRetentionPolicy: {whenDeleted: Retain, whenScaled: Retain}
   selector:
@@ -68,7 +69,7 @@ spec:
       labels: {app.kubernetes.io/name: mirach-storage}
       annotations:
         kubectl.kubernetes.io/default-container: node
-        mirach.io/config: {{ list $storage.config $storage.nodeConfig .Values.clusterDomain | toJson | sha256sum | quote }}
+        mirach.io/config: {{ list $storage.config .Values.clusterDomain | toJson | sha256sum | quote }}
     spec:
       serviceAccountName: mirach-storage
       priorityClassName: {{ quote $storage.priorityClassName }}
@@ -89,15 +90,19 @@ spec:
         runAsGroup: 7480
         seccompProfile: {type: RuntimeDefault}
       initContainers:
-        # All have one name, so that a volume in the wrong place is refused, and does not look empty.
         - name: directories
           image: {{ include "mirach.image" . }}
-          command: [sh, -ec, 'mkdir -p -m 700 "$@"; chown -h 7480:7480 "$@"', sh]
+          command: [sh, -ec]
           args:
-            - /state/mirach
-            {{- range $disks }}
-            - /disks/{{ . }}/mirach
-            {{- end }}
+            - |
+              # All have one name, so that a volume in the wrong place is refused, and does not look empty.
+              prepare() { mkdir -p -m 700 "$1/mirach" && chown -h 7480:7480 "$1/mirach"; }
+              prepare /state
+              for disk in /disks/*; do prepare "$disk" || echo "the node may have to start without $disk"; done
+              # A pod keeps its settings, so that a wrong change reaches only one pod at a time.
+              [ -s /etc/mirach/node.yaml ] || install -m 644 "/config/$POD_NAME.yaml" /etc/mirach/node.yaml
+          env:
+            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
           resources:
             requests: {cpu: 10m, memory: 16Mi}
           securityContext:
@@ -106,7 +111,8 @@ spec:
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL], add: [CHOWN, DAC_OVERRIDE]}
           volumeMounts: &mounts
-            - {name: config, mountPath: /etc/mirach, readOnly: true}
+            - {name: config, mountPath: /config, readOnly: true}
+            - {name: own-config, mountPath: /etc/mirach}
             - {name: tmp, mountPath: /tmp}
             - {name: state, mountPath: /state}
             {{- range $disks }}
@@ -136,9 +142,8 @@ spec:
       containers:
         - name: node
           image: {{ include "mirach.image" . }}
-          args: [node, start, --config=/etc/mirach/$(POD_NAME).yaml]
+          args: [node, start, --config=/etc/mirach/node.yaml]
           env:
-            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - *socket
             {{- include "mirach.java" (list . $storage) }}
           ports:
@@ -164,17 +169,18 @@ spec:
           volumeMounts: *mounts
       volumes:
         - {name: config, configMap: {name: mirach-storage}}
+        - {name: own-config, emptyDir: {}}
         - {name: tmp, emptyDir: {}}
   volumeClaimTemplates:
     - metadata: {name: state}
       spec:
-        storageClassName: {{ and $storage.className ($storage.stateClassName | default $storage.className) | quote }}
+        storageClassName: {{ and $storage.className ($storage.stateClassName | default $storage.className) | default "mirach-local" | quote }}
         accessModes: [ReadWriteOnce]
         resources: {requests: {storage: 1Gi}}
     {{- range $disks }}
     - metadata: {name: disk-{{ . }}}
       spec:
-        storageClassName: {{ quote $storage.className }}
+        storageClassName: {{ $storage.className | default "mirach-local" | quote }}
         accessModes: [ReadWriteOnce]
         resources: {requests: {storage: {{ empty $storage.hosts | ternary $storage.size "1Gi" }}}}
     {{- end }}

@@ -14,6 +14,8 @@
     {{- fail "set either cluster.token or cluster.tokenSecret" }}
   {{- else if and $cluster.token (not (regexMatch "^mirach_[0-9]+_[0-9a-f]{64}$" (trim $cluster.token))) }}
     {{- fail "cluster.token must be the output of 'mirach token create'; use --set-file cluster.token=FILE" }}
+  {{- else if lookup "apps/v1" "StatefulSet" .Release.Namespace "mirach-storage" }}
+    {{- fail "this would stop the storage nodes; set storage.enabled=true, or uninstall first" }}
   {{- end }}
 {{- else }}
   {{- $replicas := include "mirach.replicas" . | int }}
@@ -27,7 +29,9 @@
     {{- fail "storage.hosts determines the number of nodes; leave out storage.replicas" }}
   {{- else if and $storage.hosts (ne (len (uniq $storage.hosts)) $replicas) }}
     {{- fail "storage.hosts names a machine twice" }}
-  {{- else if has .Values.storageClass.name (list $storage.className $storage.stateClassName) }}
+  {{- else if has $storage.statePath ($storage.paths | default list) }}
+    {{- fail "storage.statePath must not be one of storage.paths" }}
+  {{- else if has .Values.storageClass.name (list $storage.className $storage.stateClassName "mirach-local") }}
     {{- fail "storage nodes cannot keep their data in Mirach's own storage class" }}
   {{- end }}
   {{- range $config := append (values ($storage.nodeConfig | default dict)) ($storage.config | default dict) }}

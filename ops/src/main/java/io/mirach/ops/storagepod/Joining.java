@@ -53,9 +53,20 @@ record Joining(
                     "this node belongs to cluster %s, but the Secret %s names cluster %s; see docs/kubernetes-storage.md"
                             .formatted(own.get(), Agent.SHARED, recorded.get()));
         }
-        stored.ifPresent(id -> shared.put(CLUSTER_ID, id));
+        // While a cluster is being founded, its nodes have keys and no data yet.
+        (shared.get(FOUNDING).isPresent() ? stored : own)
+                .ifPresent(id -> shared.put(CLUSTER_ID, id));
         if (Files.exists(stateDir.resolve(NodeFormation.FOUNDING_FILE))) {
             return Optional.of(continueFounding());
+        }
+        if (self.name().equals(FOUNDER) && shared.get(CLUSTER_ID).isEmpty()) {
+            // A node with data or keys records its cluster before it requests anything.
+            boolean allEmpty =
+                    COFOUNDERS.stream().allMatch(name -> shared.get(JOIN + name).isPresent());
+            return Optional.of(
+                    allEmpty
+                            ? found(COFOUNDERS)
+                            : "waiting for " + String.join(" and ", COFOUNDERS));
         }
         if (self.name().equals(FOUNDER)) {
             shared.remove(FOUNDING);
@@ -63,15 +74,6 @@ record Joining(
         if (stored.isPresent() && trusted.isPresent()) {
             shared.remove(JOIN + self.name());
             return Optional.empty();
-        }
-        if (self.name().equals(FOUNDER) && own.isEmpty() && recorded.isEmpty()) {
-            // A node with data records its cluster before it requests anything.
-            boolean allEmpty =
-                    COFOUNDERS.stream().allMatch(name -> shared.get(JOIN + name).isPresent());
-            return Optional.of(
-                    allEmpty
-                            ? found(COFOUNDERS)
-                            : "waiting for " + String.join(" and ", COFOUNDERS));
         }
         return Optional.of(join());
     }
@@ -103,9 +105,13 @@ record Joining(
                 return "joining cluster "
                         + new AccessClient(admin).joinNode(new NodeJoinRequest(token)).clusterId();
             } catch (MirachException e) {
-                if (e.code() != ErrorCode.UNAUTHENTICATED) {
-                    throw e;
+                // A request also makes the founder try again, with its current settings.
+                if (e.code() == ErrorCode.UNAUTHENTICATED
+                        || (e.code().handling() == ErrorCode.Handling.FAIL
+                                && shared.get(CLUSTER_ID).isEmpty())) {
+                    shared.put(key, REQUESTED);
                 }
+                throw e;
             }
         }
         shared.put(key, REQUESTED);

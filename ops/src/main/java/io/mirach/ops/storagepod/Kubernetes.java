@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.Base64;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -91,16 +92,18 @@ final class Kubernetes {
         return new Stored("configmaps/" + name, text -> text, text -> text);
     }
 
-    /** Whether a StatefulSet is scaled to zero or uninstalled. False if that cannot be told. */
-    boolean isShutDown(String statefulSet) {
+    /** How many pods a StatefulSet is to have: 0 once it is uninstalled, empty if unknown. */
+    OptionalInt replicas(String statefulSet) {
         try {
             JsonNode set =
                     call("apis/apps", "statefulsets/" + statefulSet, HttpRequest.newBuilder());
-            return set.at("/spec/replicas").asInt() == 0
-                    || set.path("metadata").has("deletionTimestamp");
+            return OptionalInt.of(
+                    set.path("metadata").has("deletionTimestamp")
+                            ? 0
+                            : set.at("/spec/replicas").asInt());
         } catch (MirachException e) {
             // Uninstalling also deletes the service account and its role.
-            return e.code() == ErrorCode.INVALID_CONFIG;
+            return e.code() == ErrorCode.INVALID_CONFIG ? OptionalInt.of(0) : OptionalInt.empty();
         }
     }
 

@@ -1,6 +1,7 @@
 package io.mirach.ops.storagepod;
 
 import io.mirach.admin.AdminClient;
+import io.mirach.admin.LossView;
 import io.mirach.cli.CliClock;
 import io.mirach.cli.CliContext;
 import io.mirach.cli.ClusterChoice;
@@ -10,8 +11,10 @@ import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.Callable;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
@@ -41,10 +44,21 @@ public final class PreStopCommand implements Callable<Integer> {
         AdminClient admin = new ClusterChoice(context, Optional.empty()).ofThisNode().client();
         await(
                 () ->
-                        kubernetes.isShutDown(Agent.STATEFUL_SET)
-                                || admin.loss(admin.node().name()).safe(),
+                        mayStop(
+                                kubernetes.replicas(Agent.STATEFUL_SET),
+                                () -> admin.loss(admin.node().name())),
                 context.clock());
         return ExitCode.OK.number();
+    }
+
+    static boolean mayStop(OptionalInt replicas, Supplier<LossView> ownLoss) {
+        if (replicas.equals(OptionalInt.of(0))) {
+            return true;
+        }
+        LossView loss = ownLoss.get();
+        int number = Integer.parseInt(loss.node().substring(Agent.STATEFUL_SET.length() + 1));
+        // A pod that may not return must be drained first: several can be dropped together.
+        return number < replicas.orElse(0) ? loss.safe() : loss.groups().isEmpty();
     }
 
     static void await(BooleanSupplier mayStop, CliClock clock) throws InterruptedException {

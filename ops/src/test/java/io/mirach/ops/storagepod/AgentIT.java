@@ -42,6 +42,7 @@ class AgentIT {
     private final Map<Integer, Path> sockets = new HashMap<>();
     private final Set<String> interrupted = new HashSet<>();
     private boolean interrupting;
+    private int placementGroups = 1;
 
     @AfterEach
     void stop() {
@@ -61,6 +62,16 @@ class AgentIT {
         shared().remove(Joining.CLUSTER_ID);
         assertThat(round(0)).contains("forming cluster");
 
+        // Killed after it made its keys, and before it saved its plan.
+        Files.delete(root.resolve("state0/founding.json"));
+        start(0, "state", "disk");
+        assertThat(round(0)).contains("forming cluster");
+
+        // Keys alone, as with unmounted disks, also rule out another cluster.
+        Files.delete(root.resolve("state0/founding.json"));
+        shared().remove("founding");
+        assertThat(round(0)).contains("waiting for a join token of cluster");
+
         shared().put(Joining.CLUSTER_ID, "another");
         assertThat(round(0)).startsWith("not ready").contains("names cluster another");
     }
@@ -68,6 +79,7 @@ class AgentIT {
     @Test
     void anInterruptedClusterFormsAndReplacesAnEmptyNodeOnlyWhenTold() throws IOException {
         interrupting = true;
+        placementGroups = 500;
         for (int pod = 0; pod < 3; pod++) {
             start(pod, "state", "disk");
         }
@@ -77,6 +89,8 @@ class AgentIT {
                                 .equals(Joining.REQUESTED));
         start(0, "state", "disk");
         start(1, "state", "disk");
+        runUntil(() -> round(0).contains("500 "));
+        placementGroups = 1;
         runUntil(() -> allReady() && entries("mirach-token").get("token").isPresent());
         AccessClient access = new AccessClient(AdminClient.ofSocket(sockets.get(1)));
         assertThat(access.all()).filteredOn(each -> each.role() == Role.PLATFORM).hasSize(1);
@@ -147,7 +161,7 @@ class AgentIT {
 
     /** By a new agent each time, as if the last one had been killed. */
     private String round(int pod) {
-        return new Agent(sockets.get(pod), 1, this::entries, this::entries).round();
+        return new Agent(sockets.get(pod), placementGroups, this::entries, this::entries).round();
     }
 
     private boolean allReady() {

@@ -70,9 +70,8 @@ public final class NodeFormation implements ClusterFormation {
 
     @Override
     public FoundingView found(FoundRequest request) {
-        // The last join holds this lock while it forms the cluster. Checked outside of it, a
-        // repeated
-        // request would then replace the new cluster's CA and keys.
+        // The last join holds this lock while it forms the cluster. If checked outside of it, a
+        // repeated request would replace the new cluster's CA and keys.
         synchronized (founding) {
             if (identity.clusterId().isPresent() && !founding.isUnderWay()) {
                 throw new MirachException(
