@@ -4,7 +4,10 @@ import static io.mirach.server.metadata.BackupSite.MINUTE;
 import static io.mirach.server.metadata.BackupSite.RULES;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mirach.model.Attachment;
+import io.mirach.model.Epoch;
 import io.mirach.model.Project;
+import io.mirach.model.Reservations;
 import io.mirach.model.VolumeId;
 import io.mirach.model.VolumeLabels;
 import io.mirach.model.backup.Backup;
@@ -12,6 +15,9 @@ import io.mirach.model.backup.BackupRule;
 import io.mirach.model.backup.BackupStore;
 import io.mirach.model.backup.WrappedKey;
 import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.cluster.ReservationChange;
+import io.mirach.protocol.cluster.ReservationChange.Action;
+import io.mirach.protocol.cluster.Reserve;
 import io.mirach.server.metadata.backup.BackupChange;
 import io.mirach.server.metadata.backup.Follower;
 import java.util.List;
@@ -78,6 +84,42 @@ class BackupCrossingsTest {
                         new BackupChange.SetSchedule(
                                 List.of(db), "paris", RULES, true, site.nowMs, site.seed));
         assertThat(second.tried(failBack(copy, site.backUp(renewed)))).isEqualTo(ErrorCode.OK);
+    }
+
+    @Test
+    void aFailbackClearsTheReservationThatHostsHaveLeft() {
+        site.log(new NodeCommand.AddGateway(MetaFixtures.nvmeGateway("gw"))).orThrow();
+        site.log(MetaFixtures.orderHost(db, "nqn.a", Attachment.Mode.SHARED, false, "gw"))
+                .orThrow();
+        Epoch epoch =
+                new Epoch(
+                        site.log(MetaFixtures.takeOver(site.image().accessTo(db), "nqn.a", "gw"))
+                                .orThrow()
+                                .id());
+        int version = 0;
+        for (Action action : List.of(Action.REGISTER, Action.ACQUIRE)) {
+            ReservationChange change =
+                    new ReservationChange(
+                            action,
+                            site.seed,
+                            Optional.of(1L),
+                            1,
+                            Optional.of(Reservations.Type.WRITE_EXCLUSIVE));
+            site.log(
+                            new HostCommand.ChangeReservations(
+                                    new Reserve(db, epoch, "gw", version++, change)))
+                    .orThrow();
+        }
+        site.log(new HostCommand.Withdraw(db, "nqn.a")).orThrow();
+        site.settle();
+        BackupSite second = new BackupSite(2);
+        List<Backup> theirs = second.backUp(second.schedule(RULES, second.create("db")));
+
+        long follower = site.change(failBack(db, theirs));
+        site.settle();
+        site.apply(follower, theirs);
+
+        assertThat(site.image().accessTo(db).reservations()).isEmpty();
     }
 
     @Test

@@ -11,6 +11,11 @@ import static org.awaitility.Awaitility.await;
 import io.mirach.client.MirachClient;
 import io.mirach.client.MirachClientConfig;
 import io.mirach.client.MirachClients;
+import io.mirach.client.routing.ClusterRouting;
+import io.mirach.client.routing.RoutedRequest;
+import io.mirach.client.routing.RoutingConfig;
+import io.mirach.client.transport.NodeConnections;
+import io.mirach.client.transport.TransportConfig;
 import io.mirach.model.Attachment;
 import io.mirach.model.Gateway;
 import io.mirach.model.LayerId;
@@ -64,6 +69,32 @@ class ClientFailureTest extends ClientOnFakeCluster {
         // The old leader, and the one it named.
         assertThat(asked).hasValue(2);
         assertBlocks(64);
+    }
+
+    @Test
+    void aReservationCommandThatNodesDoNotKnowIsNotRetried() {
+        RoutedRequest reserve =
+                new RoutedRequest() {
+                    @Override
+                    public Opcode opcode() {
+                        return Opcode.RESERVE;
+                    }
+
+                    @Override
+                    public ByteBuf encode() {
+                        return random(new Random(1), 1);
+                    }
+                };
+        try (NodeConnections fresh =
+                new NodeConnections(
+                        cluster.loops, TransportConfig.DEFAULT, "test", Optional::empty)) {
+            ClusterRouting routing =
+                    new ClusterRouting(
+                            cluster::image, fresh, cluster.loops.next(), RoutingConfig.DEFAULT);
+            assertFails(
+                    routing.meta().call(reserve, Duration.ofSeconds(20)),
+                    ErrorCode.UNSUPPORTED_VERSION);
+        }
     }
 
     @Test
