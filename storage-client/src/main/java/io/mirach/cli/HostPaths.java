@@ -4,6 +4,8 @@ import io.mirach.admin.AdminClient;
 import io.mirach.admin.HostClient;
 import io.mirach.admin.HostOrderView;
 import io.mirach.admin.HostOrderView.PathView;
+import io.mirach.admin.VolumeView;
+import io.mirach.model.Attachment;
 import io.mirach.protocol.ErrorCode;
 import io.mirach.protocol.MirachException;
 import java.io.PrintWriter;
@@ -58,6 +60,13 @@ public final class HostPaths {
         return order.paths().stream()
                 .map(path -> path.gateway() + " " + state(path))
                 .collect(Collectors.joining(", ", order.host() + " (", ")"));
+    }
+
+    /** What a dry run adds if a takeover would clear reservations. */
+    public static String clearing(VolumeView volume, Attachment.Mode mode, boolean force) {
+        return force && mode == Attachment.Mode.READ_WRITE && volume.reservations().isPresent()
+                ? ", clearing its NVMe reservations"
+                : "";
     }
 
     public static String state(PathView path) {

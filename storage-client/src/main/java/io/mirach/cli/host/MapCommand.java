@@ -8,6 +8,7 @@ import io.mirach.admin.HostOrderRequest;
 import io.mirach.admin.HostOrderView;
 import io.mirach.admin.VolumeAdminCalls;
 import io.mirach.admin.VolumeView;
+import io.mirach.cli.HostPaths;
 import io.mirach.cli.Progress;
 import io.mirach.cli.TimeSpan;
 import io.mirach.host.HostIdentity;
@@ -244,11 +245,14 @@ final class MapCommand extends DiskCommand {
         Optional<HostOrderView> before = source.existing().flatMap(volume -> orderOf(volume, host));
         List<String> at = choose(client, before).stream().map(GatewayChoice::gateway).toList();
         String others = inTheWay(source);
-        return "map volume %s by gateway %s%s"
+        return "map volume %s by gateway %s%s%s"
                 .formatted(
                         name,
                         String.join(" and ", at),
-                        others.isEmpty() ? "" : ", taking it from " + others);
+                        others.isEmpty() ? "" : ", taking it from " + others,
+                        source.existing()
+                                .map(v -> HostPaths.clearing(v, mode(), force))
+                                .orElse(""));
     }
 
     @Override

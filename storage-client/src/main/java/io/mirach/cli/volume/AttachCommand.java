@@ -10,6 +10,7 @@ import io.mirach.admin.HostOrderView;
 import io.mirach.admin.VolumeAdminCalls;
 import io.mirach.admin.VolumeView;
 import io.mirach.cli.ChangeCommand;
+import io.mirach.cli.HostPaths;
 import io.mirach.cli.Progress;
 import io.mirach.cli.TimeSpan;
 import io.mirach.config.HostName;
@@ -229,7 +230,8 @@ public final class AttachCommand extends ChangeCommand {
                 + also
                 + hosts.stream()
                         .map(order -> ", fencing host " + order.host())
-                        .collect(Collectors.joining());
+                        .collect(Collectors.joining())
+                + HostPaths.clearing(volume, mode(), force);
     }
 
     /** Several if only the cluster knows which of them may serve the volume's project. */

@@ -2,11 +2,13 @@ package io.mirach.cli.volume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.mirach.admin.AttachmentView;
 import io.mirach.admin.ExportView;
 import io.mirach.admin.GatewayView;
 import io.mirach.admin.HostOrderView;
 import io.mirach.admin.HostOrderView.PathView;
+import io.mirach.admin.ReservationsView;
 import io.mirach.admin.VolumeView;
 import io.mirach.cli.CliOnFakeServer;
 import io.mirach.cli.CliRun;
@@ -16,6 +18,7 @@ import io.mirach.model.PathState;
 import io.mirach.model.Pool;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeLabels;
+import io.mirach.protocol.Json;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -88,6 +91,10 @@ class MappedVolumeTest extends CliOnFakeServer {
     }
 
     private void layOut() {
+        layOut(mapped());
+    }
+
+    private void layOut(Object volume) {
         var gateway =
                 new GatewayView(
                         "gw",
@@ -99,7 +106,7 @@ class MappedVolumeTest extends CliOnFakeServer {
                         List.of(),
                         Optional.empty(),
                         URIS);
-        server.on(VM1, mapped())
+        server.on(VM1, volume)
                 .on("GET /v1/volumes", List.of(mapped()))
                 .on("GET /v1/attachments", List.of(HELD))
                 .on("GET /v1/gateways", List.of(gateway))
@@ -161,6 +168,20 @@ class MappedVolumeTest extends CliOnFakeServer {
         assertThat(run("detach", "vm1", "--host", "nqn.a", "--dry-run").out())
                 .startsWith("would take volume vm1 from host nqn.a");
         assertThat(server.calls()).allMatch(call -> call.matches("GET .*|POST /v1/dry-run"));
+    }
+
+    @Test
+    void reservationsAreShownAndNamedByADryRun() {
+        ObjectNode reserved = Json.mapper().valueToTree(mapped());
+        var registrant = new ReservationsView.RegistrantView("nqn.a", "0xa", false);
+        reserved.putPOJO(
+                "reservations", new ReservationsView(Optional.empty(), List.of(registrant)));
+        layOut(reserved);
+
+        assertThat(run("volume", "show", "vm1").out())
+                .contains("reservation       none\n  registrant      nqn.a (key 0xa)");
+        assertThat(run("attach", "vm1", "--force", "--dry-run").out())
+                .contains("clearing its NVMe reservations");
     }
 
     @Test

@@ -33,17 +33,24 @@ final class AttachmentChanges {
             return VolumeChanges.noSuchVolume(state, command.volume());
         }
         Predicate<HostOrder> hosts = HostChanges.against(command.mode());
-        VolumeAccess known =
-                ReservationChanges.clearedBy(
-                        command.force(), command.mode(), image.accessTo(command.volume()));
+        VolumeAccess known = image.accessTo(command.volume());
         Optional<MetaTransition> early =
                 notReady(state, volume)
-                        .or(() -> ReservationChanges.inUse(state, volume, known, command.mode()))
+                        .or(
+                                () ->
+                                        ReservationChanges.inUse(
+                                                state,
+                                                volume,
+                                                known,
+                                                command.mode(),
+                                                command.force()))
                         .or(() -> HostChanges.inUse(state, volume, known, hosts, command.force()));
         if (early.isPresent()) {
             return early.get();
         }
-        VolumeAccess before = known.withoutHosts(hosts);
+        VolumeAccess before =
+                ReservationChanges.clearedBy(
+                        command.force(), command.mode(), known.withoutHosts(hosts));
         String gateway = command.gateway();
         Optional<Attachment> own = before.heldBy(gateway);
         boolean resumes =

@@ -31,13 +31,13 @@ final class ExportChanges {
                     "mirach gateway ls");
         }
         Predicate<HostOrder> hosts = HostChanges.against(export.mode());
-        VolumeAccess known =
+        VolumeAccess known = image.accessTo(export.volume());
+        VolumeAccess before =
                 ReservationChanges.clearedBy(
-                        command.force(), export.mode(), image.accessTo(export.volume()));
-        VolumeAccess before = known.withoutHosts(hosts);
+                        command.force(), export.mode(), known.withoutHosts(hosts));
         boolean migrates = command.migrationWindowMs() > 0;
         Optional<MetaTransition> refusal =
-                ReservationChanges.inUse(state, volume, known, export.mode())
+                ReservationChanges.inUse(state, volume, known, export.mode(), command.force())
                         .or(() -> HostChanges.inUse(state, volume, known, hosts, command.force()))
                         .or(
                                 () ->

@@ -67,7 +67,11 @@ final class HostChanges {
                                 () ->
                                         command.mode() == Attachment.Mode.READ_WRITE
                                                 ? ReservationChanges.inUse(
-                                                        state, volume, cleared, command.mode())
+                                                        state,
+                                                        volume,
+                                                        cleared,
+                                                        command.mode(),
+                                                        command.force())
                                                 : Optional.empty())
                         .or(
                                 () ->

@@ -91,8 +91,12 @@ final class ReservationChanges {
 
     /** VOLUME_IN_USE if a reservation is in the way of a user who cannot register. */
     static Optional<MetaTransition> inUse(
-            MetaState state, Volume volume, VolumeAccess access, Attachment.Mode mode) {
-        Reservations current = access.reservationState().current();
+            MetaState state,
+            Volume volume,
+            VolumeAccess access,
+            Attachment.Mode mode,
+            boolean force) {
+        Reservations current = clearedBy(force, mode, access).reservationState().current();
         if (current.allows(mode)) {
             return Optional.empty();
         }
