@@ -558,6 +558,22 @@ export type Protection = {
   lockedUntilMs: number;
 };
 export type ReplicaMoveReason = "DRAIN" | "AWAY" | "GONE" | "REBALANCE";
+export type Reservations = {
+  type?: ReservationsType | null;
+  registrants: ReservationsRegistrant[];
+};
+export type ReservationsRegistrant = {
+  host: string;
+  key: string;
+  holds: boolean;
+};
+export type ReservationsType =
+  | "WRITE_EXCLUSIVE"
+  | "EXCLUSIVE_ACCESS"
+  | "WRITE_EXCLUSIVE_REGISTRANTS_ONLY"
+  | "EXCLUSIVE_ACCESS_REGISTRANTS_ONLY"
+  | "WRITE_EXCLUSIVE_ALL_REGISTRANTS"
+  | "EXCLUSIVE_ACCESS_ALL_REGISTRANTS";
 export type Restore = {
   id: number;
   volume: string;
@@ -748,6 +764,7 @@ export type Volume = {
   hosts: HostOrder[];
   pool: string;
   revision?: string | null;
+  reservations?: Reservations | null;
 };
 export type VolumeBackups = {
   chains: Chain[];
