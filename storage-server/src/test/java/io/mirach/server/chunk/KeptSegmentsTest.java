@@ -205,8 +205,8 @@ class KeptSegmentsTest {
         }
         replica.usableBytes.set(StoreConfigs.LOW);
         await().untilAsserted(() -> assertThat(old).noneMatch(Files::exists));
+        assertThat(segments()).as("those that the log still has").anyMatch(file -> links(file) > 1);
         checkpoint();
-        assertThat(segments()).isNotEmpty();
         await().untilAsserted(() -> assertThat(dropped()).isEmpty());
     }
 
