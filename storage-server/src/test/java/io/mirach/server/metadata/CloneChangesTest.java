@@ -9,6 +9,7 @@ import io.mirach.model.ClusterImage;
 import io.mirach.model.IoLimits;
 import io.mirach.model.IoLimitsChange;
 import io.mirach.model.Origin;
+import io.mirach.model.Project;
 import io.mirach.model.Snapshot;
 import io.mirach.model.SnapshotSchedule;
 import io.mirach.model.Volume;
@@ -346,7 +347,7 @@ class CloneChangesTest {
     }
 
     @Test
-    void aTwinExpiresOnceItHasNoClonesOfItsOwn() {
+    void aTwinExpiresOnceItHasNoClonesOfItsOwnAndFitsTheTrash() {
         long twin =
                 apply(new SnapshotCommand.CreateSnapshot(PARENT, "hourly", 0, true)).orThrow().id();
         apply(new SnapshotCommand.LayerSealed(PARENT, twin));
@@ -370,6 +371,20 @@ class CloneChangesTest {
         assertThat(Upkeep.expired(schedule, image(), volume(PARENT), 9 * hourMs))
                 .extracting(Snapshot::id)
                 .containsExactly(twin);
+
+        limitTrash(SIZE_BYTES - 1);
+        assertThat(Upkeep.expired(schedule, image(), volume(PARENT), 9 * hourMs)).isEmpty();
+        limitTrash(SIZE_BYTES);
+        assertThat(Upkeep.expired(schedule, image(), volume(PARENT), 9 * hourMs)).hasSize(1);
+    }
+
+    private void limitTrash(long bytes) {
+        Optional<Long> same = Optional.empty();
+        var change =
+                new Project.QuotaChange(
+                        same, same, same, Optional.of(bytes), same, Optional.empty());
+        String project = volume(PARENT).project();
+        apply(new VolumeCommand.SetProjectLimits(project, change, change.defaults())).orThrow();
     }
 
     @Test
