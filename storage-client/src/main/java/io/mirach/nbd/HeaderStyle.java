@@ -46,10 +46,10 @@ enum HeaderStyle {
         return new Request(cookie, type, flags, offsetBytes, lengthBytes, hasPayload(type, flags));
     }
 
+    /** A write always has one: QEMU omits the flag that announces it. */
     private boolean hasPayload(int type, int flags) {
-        return this == EXTENDED
-                ? (flags & NbdProtocol.CMD_FLAG_PAYLOAD_LEN) != 0
-                : type == NbdProtocol.CMD_WRITE;
+        return type == NbdProtocol.CMD_WRITE
+                || (this == EXTENDED && (flags & NbdProtocol.CMD_FLAG_PAYLOAD_LEN) != 0);
     }
 
     /** Writes the header of one chunk of a reply. */

@@ -8,11 +8,14 @@ import io.netty.buffer.Unpooled;
 import java.util.Arrays;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Requests and replies with 64-bit lengths, and reads that tell their holes. */
 class ExtendedHeadersTest {
     private static final long SIZE_BYTES = 64L << 30;
     private static final int MIB = 1 << 20;
+    private static final int PAYLOAD = NbdProtocol.CMD_FLAG_PAYLOAD_LEN;
 
     private final SparseVolume volume = new SparseVolume("disk", SIZE_BYTES);
     private final FixedCatalog catalog = new FixedCatalog(volume);
@@ -71,12 +74,19 @@ class ExtendedHeadersTest {
     @Test
     void aPayloadWhereNoneBelongsIsReadAndRefused() {
         client.enterExtended("disk");
-        assertThat(client.call(NbdProtocol.CMD_TRIM, 0, 0, 100, bytes(100, 1)).errno())
-                .isEqualTo(NbdErrno.EINVAL.number());
-        // A write that says it has none.
-        assertThat(client.call(NbdProtocol.CMD_WRITE, 0, 0, 100).errno())
+        assertThat(client.call(NbdProtocol.CMD_TRIM, PAYLOAD, 0, 100, bytes(100, 1)).errno())
                 .isEqualTo(NbdErrno.EINVAL.number());
         assertThat(client.write(0, bytes(10, 1)).errno()).isZero();
+    }
+
+    /** libnbd sets the flag, and QEMU does not. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, PAYLOAD})
+    void aWriteHasAPayloadWithOrWithoutTheFlag(int flags) {
+        client.enterExtended("disk");
+        assertThat(client.call(NbdProtocol.CMD_WRITE, flags, 0, 4096, bytes(4096, 7)).errno())
+                .isZero();
+        assertThat(client.read(0, 4096)).isEqualTo(bytes(4096, 7));
     }
 
     @Test

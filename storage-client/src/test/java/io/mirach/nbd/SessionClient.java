@@ -194,7 +194,7 @@ public final class SessionClient implements AutoCloseable {
             int type, int flags, long cookie, long offset, long length, byte... payload) {
         return Unpooled.buffer()
                 .writeInt(NbdProtocol.EXTENDED_REQUEST_MAGIC)
-                .writeShort(flags | (payload.length > 0 ? NbdProtocol.CMD_FLAG_PAYLOAD_LEN : 0))
+                .writeShort(flags)
                 .writeShort(type)
                 .writeLong(cookie)
                 .writeLong(offset)
