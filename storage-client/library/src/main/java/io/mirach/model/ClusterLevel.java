@@ -12,7 +12,7 @@ import java.util.OptionalInt;
  */
 public record ClusterLevel(int inForce, int required) {
     /** The highest level that this build can work at. It works at all lower ones, too. */
-    public static final int NEWEST = 5;
+    public static final int NEWEST = 6;
 
     /**
      * From this level on only the meta group has the whole map, and snapshots are records of their

@@ -129,7 +129,8 @@ class UpgradeTest {
         nanos += Duration.ofMillis(NodeObservations.GATEWAY_DOWN_MS + 1).toNanos();
         beat(0, 1, 2, 3);
         upgrade.begin(meta::propose).join();
-        assertThatThrownBy(() -> upgrade.admit("gw1", OLD)).hasMessageContaining("needs level 5");
+        assertThatThrownBy(() -> upgrade.admit("gw1", OLD))
+                .hasMessageContaining("needs level " + ClusterLevel.NEWEST);
         upgrade.admit("gw1", ClusterLevel.TOLD);
     }
 
@@ -141,7 +142,9 @@ class UpgradeTest {
         upgrade.begin(meta::propose).join();
         beat(ClusterLevel.NEWEST, 1, 2);
         assertThat(upgrade.view().summary())
-                .isEqualTo("0, being raised to 5: node node-3 has yet to confirm");
+                .isEqualTo(
+                        "0, being raised to %d: node node-3 has yet to confirm",
+                        ClusterLevel.NEWEST);
         assertThatThrownBy(() -> meta.propose(newer).join())
                 .hasMessageContaining("needs a cluster at level 1");
         assertThatThrownBy(() -> meta.propose(new RecordEvents(List.of(), 0)).join())
