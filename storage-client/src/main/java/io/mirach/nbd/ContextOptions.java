@@ -45,7 +45,7 @@ final class ContextOptions {
     /**
      * Answers LIST_META_CONTEXT or SET_META_CONTEXT.
      *
-     * @param chunks whether replies in chunks are agreed, which the contexts need
+     * @param chunks whether replies in chunks are agreed, which a selection needs
      */
     void answer(int option, ByteBuf body, boolean chunks) {
         if (option == NbdProtocol.OPT_SET_META_CONTEXT) {
@@ -55,10 +55,8 @@ final class ContextOptions {
         Optional<OptionRequest.MetaContext> parsed = OptionRequest.parseMetaContext(body);
         if (parsed.isEmpty()) {
             replies.invalid(option, "malformed export name or queries");
-        } else if (!chunks) {
+        } else if (!chunks && option == NbdProtocol.OPT_SET_META_CONTEXT) {
             replies.invalid(option, "metadata contexts need structured replies");
-        } else if (parsed.get().queries().stream().anyMatch(query -> query.indexOf(':') < 0)) {
-            replies.invalid(option, "a query starts with a namespace and a colon");
         } else {
             lookUp(option, parsed.get().exportName(), new ContextQueries(parsed.get().queries()));
         }

@@ -33,9 +33,8 @@ final class OptionReplies {
     }
 
     void error(int option, int error, String message) {
-        byte[] text = message.getBytes(StandardCharsets.UTF_8);
-        int textBytes = Math.min(text.length, NbdProtocol.MAX_STRING_BYTES);
-        ctx.write(header(option, error, textBytes).writeBytes(text, 0, textBytes));
+        byte[] text = ErrorText.encode(message);
+        ctx.write(header(option, error, text.length).writeBytes(text));
     }
 
     void invalid(int option, String why) {

@@ -4,7 +4,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntConsumer;
@@ -19,7 +18,7 @@ final class ReplyWriter {
 
     /** The longest that is appended to a batch: an error with its message. */
     private static final int MAX_REPLY_BYTES =
-            HeaderStyle.EXTENDED.chunkHeaderBytes() + 6 + NbdProtocol.MAX_STRING_BYTES;
+            HeaderStyle.EXTENDED.chunkHeaderBytes() + 6 + ErrorText.MAX_BYTES;
 
     private final ChannelHandlerContext ctx;
     private final HeaderStyle style;
@@ -131,12 +130,11 @@ final class ReplyWriter {
     /** Failure of any request; the message reaches clients that agreed on replies in chunks. */
     void error(Request request, NbdErrno errno, String message) {
         if (style.hasChunks()) {
-            byte[] text = message.getBytes(StandardCharsets.UTF_8);
-            int textBytes = Math.min(text.length, NbdProtocol.MAX_STRING_BYTES);
-            chunkHeader(request, true, NbdProtocol.REPLY_TYPE_ERROR, 6 + textBytes)
+            byte[] text = ErrorText.encode(message);
+            chunkHeader(request, true, NbdProtocol.REPLY_TYPE_ERROR, 6 + text.length)
                     .writeInt(errno.number())
-                    .writeShort(textBytes)
-                    .writeBytes(text, 0, textBytes);
+                    .writeShort(text.length)
+                    .writeBytes(text);
         } else {
             simpleHeader(request, errno);
         }

@@ -36,10 +36,8 @@ final class RequestRules {
                     request.lengthBytes > NbdProtocol.MAX_PAYLOAD_BYTES
                             ? NbdErrno.EINVAL
                             : checkRange(request);
-            case NbdProtocol.CMD_FLUSH ->
-                    request.offsetBytes == 0 && request.lengthBytes == 0
-                            ? NbdErrno.OK
-                            : NbdErrno.EINVAL;
+            // The range must be zero, but QEMU's server ignores it too.
+            case NbdProtocol.CMD_FLUSH -> NbdErrno.OK;
             case NbdProtocol.CMD_WRITE_ZEROES -> checkZeroes(request);
             case NbdProtocol.CMD_BLOCK_STATUS ->
                     statusAgreed && request.lengthBytes > 0 ? checkRange(request) : NbdErrno.EINVAL;
@@ -123,7 +121,7 @@ final class RequestRules {
             return "command " + request.type + " does not take flags " + request.flags;
         }
         if (request.hasPayload != (request.type == NbdProtocol.CMD_WRITE)) {
-            return "only a write has a payload, and each has one";
+            return "only a write has a payload";
         }
         return switch (errno) {
             case EPERM -> "the export is read-only";

@@ -3,6 +3,7 @@ package io.mirach.nbd;
 import static io.mirach.nbd.SessionOnSparseVolume.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mirach.protocol.ErrorCode;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.Arrays;
@@ -87,6 +88,29 @@ class ExtendedHeadersTest {
         assertThat(client.call(NbdProtocol.CMD_WRITE, flags, 0, 4096, bytes(4096, 7)).errno())
                 .isZero();
         assertThat(client.read(0, 4096)).isEqualTo(bytes(4096, 7));
+    }
+
+    @Test
+    void whateverItsFlagsTheDataOfAWriteIsNeverTakenForARequest() {
+        client.enterExtended("disk");
+        byte[] trim =
+                SessionClient.bytesOf(
+                        SessionClient.extendedRequestBytes(NbdProtocol.CMD_TRIM, 0, 99, 0, MIB));
+        for (int bit = 0; bit < 16; bit++) {
+            for (long offset : new long[] {0, SIZE_BYTES}) {
+                client.call(NbdProtocol.CMD_WRITE, 1 << bit, offset, trim.length, trim);
+                client.call(NbdProtocol.CMD_WRITE, 1 << bit | PAYLOAD, offset, trim.length, trim);
+            }
+        }
+        assertThat(volume.calls()).containsOnly("write 0 32");
+        assertThat(client.read(0, trim.length)).isEqualTo(trim);
+    }
+
+    @Test
+    void anErrorIsShortEnoughForQemu() {
+        client.enterExtended("disk");
+        volume.failWith(ErrorCode.NO_SPACE, "x".repeat(4000));
+        assertThat(client.write(0, bytes(8, 1)).payload()).hasSize(512);
     }
 
     @Test

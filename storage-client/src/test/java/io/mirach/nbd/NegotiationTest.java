@@ -259,8 +259,9 @@ class NegotiationTest {
     }
 
     @Test
-    void metaContextsNeedStructuredReplies() {
+    void metaContextsAreListedButNotSetWithoutStructuredReplies() {
         client.handshake();
+        assertContexts(NbdProtocol.OPT_LIST_META_CONTEXT, true, "base:");
         byte[] body = SessionClient.metaContext("disk", "base:allocation");
         client.option(NbdProtocol.OPT_SET_META_CONTEXT, body);
         assertAnswers(NbdProtocol.OPT_SET_META_CONTEXT, NbdProtocol.REP_ERR_INVALID);
@@ -278,8 +279,7 @@ class NegotiationTest {
         assertContexts(NbdProtocol.OPT_SET_META_CONTEXT, false);
         assertContexts(NbdProtocol.OPT_SET_META_CONTEXT, false, "base:");
         assertContexts(NbdProtocol.OPT_SET_META_CONTEXT, true, "qemu:x", "base:allocation");
-        client.option(NbdProtocol.OPT_SET_META_CONTEXT, SessionClient.metaContext("disk", "base"));
-        assertAnswers(NbdProtocol.OPT_SET_META_CONTEXT, NbdProtocol.REP_ERR_INVALID);
+        assertContexts(NbdProtocol.OPT_SET_META_CONTEXT, true, "base", "", "base:allocation");
         client.option(NbdProtocol.OPT_SET_META_CONTEXT, SessionClient.metaContext("none", "base:"));
         assertAnswers(NbdProtocol.OPT_SET_META_CONTEXT, NbdProtocol.REP_ERR_UNKNOWN);
         assertThat(catalog.opens()).isZero();
@@ -294,6 +294,15 @@ class NegotiationTest {
             assertThat(reply.text()).endsWith("base:allocation");
         }
         assertAnswers(option, NbdProtocol.REP_ACK);
+    }
+
+    @Test
+    void aLongErrorIsCutBetweenCharacters() {
+        client.handshake();
+        client.option(NbdProtocol.OPT_GO, SessionClient.info("a" + "€".repeat(1000)));
+        assertThat(client.optionReply().text())
+                .isEqualTo("there is no export named 'a" + "€".repeat(161));
+        assertStillNegotiates();
     }
 
     @Test

@@ -190,7 +190,7 @@ public final class SessionClient implements AutoCloseable {
         return cookie;
     }
 
-    private static ByteBuf extendedRequestBytes(
+    static ByteBuf extendedRequestBytes(
             int type, int flags, long cookie, long offset, long length, byte... payload) {
         return Unpooled.buffer()
                 .writeInt(NbdProtocol.EXTENDED_REQUEST_MAGIC)

@@ -41,6 +41,7 @@ public final class SparseVolume implements AttachedVolume {
     private volatile Requester newestRequester = new Requester();
     private boolean holding;
     private ErrorCode failing = ErrorCode.OK;
+    private String failureDetail = "";
 
     public SparseVolume(String name, long sizeBytes, boolean readOnly, Executor executor) {
         this.name = name;
@@ -102,7 +103,12 @@ public final class SparseVolume implements AttachedVolume {
 
     /** From now on requests fail with this; OK ends it. */
     public synchronized void failWith(ErrorCode code) {
+        failWith(code, "made to fail");
+    }
+
+    synchronized void failWith(ErrorCode code, String detail) {
         failing = code;
+        failureDetail = detail;
     }
 
     /** What was asked, in order, as text. */
@@ -373,7 +379,7 @@ public final class SparseVolume implements AttachedVolume {
         T result;
         synchronized (this) {
             if (failing != ErrorCode.OK) {
-                outcome.completeExceptionally(new MirachException(failing, "made to fail"));
+                outcome.completeExceptionally(new MirachException(failing, failureDetail));
                 return;
             }
             if (offsetBytes < 0 || lengthBytes < 0 || offsetBytes > sizeBytes - lengthBytes) {

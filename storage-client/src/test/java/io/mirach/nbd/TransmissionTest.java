@@ -207,11 +207,11 @@ class TransmissionTest extends SessionOnSparseVolume {
     }
 
     @Test
-    void flushReachesTheVolumeAndTakesNoRange() {
+    void flushReachesTheVolumeWhateverItsRange() {
         client.enter("disk", true);
         assertThat(client.call(NbdProtocol.CMD_FLUSH, 0, 0, 0).errno()).isZero();
-        assertThat(volume.calls()).containsExactly("flush");
-        assertRefused(client.call(NbdProtocol.CMD_FLUSH, 0, 0, 512), NbdErrno.EINVAL);
+        assertThat(client.call(NbdProtocol.CMD_FLUSH, 0, SIZE_BYTES, 512).errno()).isZero();
+        assertThat(volume.calls()).containsExactly("flush", "flush");
     }
 
     @Test
