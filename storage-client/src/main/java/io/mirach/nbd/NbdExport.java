@@ -76,7 +76,8 @@ public final class NbdExport {
 
     /**
      * Asks the session to end so that its client can go on in a new one: what was received is
-     * answered, later requests get no answer, and the connection closes. Idempotent.
+     * answered, later requests and long zeroings get no answer, and the connection closes.
+     * Idempotent.
      */
     public void hangUp(String why) {
         hungUp.complete(why);

@@ -51,6 +51,12 @@ final class Request extends Reservation {
         return lengthBytes >= 0 && lengthBytes <= NbdProtocol.MAX_PAYLOAD_BYTES;
     }
 
+    /** Whether it runs in steps, and so may take minutes. */
+    boolean isLong() {
+        return (type == NbdProtocol.CMD_TRIM || type == NbdProtocol.CMD_WRITE_ZEROES)
+                && lengthBytes > NbdProtocol.MAX_PAYLOAD_BYTES;
+    }
+
     /**
      * For its payload, that of its reply, or its parts.
      *

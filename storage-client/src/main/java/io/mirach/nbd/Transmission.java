@@ -49,6 +49,9 @@ final class Transmission implements Phase, RequestReader.Listener, ClientPresenc
     /** Of these, the ones that the volume has yet to answer. */
     private int atVolume;
 
+    /** Of these, the ones that may take minutes. */
+    private int longAtVolume;
+
     /** The latest; null if there was none. */
     private ClientProbe probe;
 
@@ -210,6 +213,7 @@ final class Transmission implements Phase, RequestReader.Listener, ClientPresenc
     public void onRequest(Request request, ByteBuf payload) {
         inFlight++;
         atVolume++;
+        longAtVolume += request.isLong() ? 1 : 0;
         CompletableFuture<?> outcome;
         try {
             outcome = volume.start(request, payload);
@@ -251,6 +255,7 @@ final class Transmission implements Phase, RequestReader.Listener, ClientPresenc
 
     private void answer(Request request) {
         atVolume--;
+        longAtVolume -= request.isLong() ? 1 : 0;
         ByteBuf data = request.replyData;
         request.replyData = null;
         lastProgressNanos = System.nanoTime();
@@ -319,9 +324,12 @@ final class Transmission implements Phase, RequestReader.Listener, ClientPresenc
         }
     }
 
-    /** Whether nothing that was received in full awaits its answer. */
+    /**
+     * Whether nothing that was received in full awaits its answer. A hang-up does not wait for long
+     * requests, which would stall the client's others: it sends them again.
+     */
     private boolean isIdle() {
-        return inFlight == 0;
+        return inFlight == (hangingUp ? longAtVolume : 0);
     }
 
     private void onIdle() {

@@ -83,6 +83,26 @@ class SessionEndTest extends SessionOnSparseVolume {
     }
 
     @Test
+    void aHangUpWaitsForShortRequestsButNotForALongZeroing() {
+        volume.resize(1L << 30);
+        client.enter("disk", true);
+        volume.hold();
+        long write = client.request(WRITE, 0, 0, 1, (byte) 1);
+        client.request(NbdProtocol.CMD_WRITE_ZEROES, NbdProtocol.CMD_FLAG_NO_HOLE, 4096, 1 << 29);
+        catalog.holds().get(0).hangUp("the volume has grown");
+        client.channel.runPendingTasks();
+        assertThat(client.isClosed()).isFalse();
+        volume.releaseOldest();
+        assertThat(client.reply().cookie()).isEqualTo(write);
+        assertThat(client.isClosed()).isTrue();
+        assertThat(catalog.holds()).as("until its step has ended").hasSize(1);
+        volume.failWith(ErrorCode.NOT_ATTACHED);
+        volume.releaseOldest();
+        assertThat(client.unseenBytes()).isZero();
+        assertThat(catalog.holds()).isEmpty();
+    }
+
+    @Test
     void anEndedExportAnswersWhatIsInFlightAndCloses() {
         client.enter("disk", true);
         volume.hold();

@@ -61,7 +61,12 @@ final class SessionState {
     }
 
     <T> Operation<T> begin(long queuedBytes, boolean isWrite) {
-        return new Operation<>(queuedBytes, isWrite);
+        return new Operation<>(1, queuedBytes, isWrite, Scheduler.nanoTime());
+    }
+
+    /** A write that is a step of a request, which is counted already. */
+    <T> Operation<T> beginStep(long dueNanos) {
+        return new Operation<>(0, 0, true, dueNanos);
     }
 
     boolean isOverfull() {
@@ -75,15 +80,18 @@ final class SessionState {
     final class Operation<T> {
         final CompletableFuture<T> result = new CompletableFuture<>();
         private final AtomicBoolean told = new AtomicBoolean();
-        final long begunNanos = Scheduler.nanoTime();
+        final long begunNanos;
         final long queuedBytes;
+        private final int requestCount;
         private final Generation generation = allInFlight.begin();
         private final Optional<Generation> writeGeneration;
 
-        Operation(long queuedBytes, boolean isWrite) {
+        private Operation(int requestCount, long queuedBytes, boolean isWrite, long begunNanos) {
+            this.requestCount = requestCount;
+            this.begunNanos = begunNanos;
             this.queuedBytes = queuedBytes;
             this.writeGeneration = isWrite ? Optional.of(writesInFlight.begin()) : Optional.empty();
-            requests.incrementAndGet();
+            requests.addAndGet(requestCount);
             bytesQueued.addAndGet(queuedBytes);
             operations.add(this);
         }
@@ -110,12 +118,12 @@ final class SessionState {
 
         /** Nothing of it is left. */
         void settle() {
-            requests.decrementAndGet();
+            requests.addAndGet(-requestCount);
             bytesQueued.addAndGet(-queuedBytes);
             allInFlight.end(generation);
         }
 
-        /** The outcome is known without anything having been sent. */
+        /** The outcome is known, and nothing is on its way. */
         CompletableFuture<T> endAtOnce(Optional<MirachException> refusal, T value) {
             settle();
             refusal.ifPresentOrElse(this::fail, () -> succeed(value));

@@ -25,7 +25,8 @@ public interface Turns {
     /**
      * Takes a turn if that needs no waiting.
      *
-     * @param bytes that the request reads or stores, at most 32 MiB; 0 if it makes a hole
+     * @param bytes that the request reads or stores, at most 32 MiB; 0 if it makes a hole. A longer
+     *     zeroing takes the turns of its later steps by itself.
      */
     boolean tryTake(long bytes);
 

@@ -75,7 +75,8 @@ public interface VolumeIo {
     CompletableFuture<Void> write(long offsetBytes, ByteBuf data);
 
     /**
-     * Makes the range read as zeroes.
+     * Makes the range read as zeroes. A long range runs in steps, here and in {@link #discard}: QoS
+     * limits and the request timeout apply to each step. After a failure, a part may be zeroed.
      *
      * @param keepAllocated store the zeroes (no hole); otherwise the range takes no space
      *     afterwards

@@ -28,7 +28,7 @@ import java.util.function.Supplier;
  * received the last reply.
  */
 class VolumeSession implements VolumeIo {
-    private static final int MAX_REQUEST_BYTES = 32 << 20;
+    static final int MAX_REQUEST_BYTES = 32 << 20;
 
     private final VolumeLife life;
     private final ExtentMapper mapper;
@@ -173,83 +173,84 @@ class VolumeSession implements VolumeIo {
                             ByteBuf bytes = data.retainedSlice(from, part.lengthBytes());
                             return writes.write(part, bytes, false);
                         });
-        return change(operation, offsetBytes, endBytes, lengthBytes, run::start, data::release);
+        writeLimits.pass(
+                lengthBytes,
+                () -> startChange(operation, offsetBytes, endBytes, run::start, data::release));
+        return operation.result;
     }
 
     @Override
     public final CompletableFuture<Void> writeZeroes(
             long offsetBytes, long lengthBytes, boolean keepAllocated) {
-        Operation<Void> operation = state.begin(0, true);
-        Optional<MirachException> refusal = refusal(offsetBytes, lengthBytes, Long.MAX_VALUE, true);
-        if (refusal.isPresent() || lengthBytes == 0) {
-            return operation.endAtOnce(refusal, null);
-        }
         long endBytes = offsetBytes + lengthBytes;
-        if (!keepAllocated) {
-            return zero(operation, offsetBytes, endBytes);
-        }
-        PartRun run =
-                new PartRun(
-                        offsetBytes,
-                        endBytes,
-                        mapper::firstPart,
-                        Part::lengthBytes,
-                        state.budget,
-                        (part, index) ->
-                                writes.write(part, ZeroBytes.of(part.lengthBytes()), true));
-        long chargedBytes = Math.min(lengthBytes, MAX_REQUEST_BYTES);
-        return change(operation, offsetBytes, endBytes, chargedBytes, run::start, () -> {});
+        return inSteps(
+                offsetBytes,
+                lengthBytes,
+                () ->
+                        keepAllocated
+                                ? zeroing.store(offsetBytes, endBytes)
+                                : zeroing.punch(offsetBytes, endBytes));
     }
 
     @Override
     public final CompletableFuture<Void> discard(long offsetBytes, long lengthBytes) {
-        Operation<Void> operation = state.begin(0, true);
-        Optional<MirachException> refusal = refusal(offsetBytes, lengthBytes, Long.MAX_VALUE, true);
-        if (refusal.isPresent()) {
-            return operation.endAtOnce(refusal, null);
-        }
         // Inward: bytes of a block that is only partly discarded are kept.
         long first = (offsetBytes + Block.BYTES - 1) / Block.BYTES * Block.BYTES;
         long end = (offsetBytes + lengthBytes) / Block.BYTES * Block.BYTES;
-        if (first >= end) {
-            return operation.endAtOnce(Optional.empty(), null);
-        }
-        return zero(operation, first, end);
-    }
-
-    private CompletableFuture<Void> zero(
-            Operation<Void> operation, long offsetBytes, long endBytes) {
-        return change(
-                operation,
-                offsetBytes,
-                endBytes,
-                0,
-                () -> zeroing.run(offsetBytes, endBytes),
-                () -> {});
+        return inSteps(offsetBytes, lengthBytes, () -> zeroing.punch(first, end));
     }
 
     /**
-     * Runs a write of any kind; {@code cleanUp} runs when nothing of it is on its way any more.
-     *
-     * @param chargedBytes how much it counts where bytes are limited
+     * Runs a zeroing or discard. Each step has its own QoS charge and time limit. A detach waits
+     * for the whole request, and a flush only for the step that is on its way.
      */
-    private CompletableFuture<Void> change(
-            Operation<Void> operation,
-            long offsetBytes,
-            long endBytes,
-            long chargedBytes,
-            Supplier<CompletableFuture<Void>> run,
-            Runnable cleanUp) {
-        writeLimits.pass(
-                chargedBytes, () -> startChange(operation, offsetBytes, endBytes, run, cleanUp));
-        return operation.result;
+    private CompletableFuture<Void> inSteps(
+            long offsetBytes, long lengthBytes, Supplier<Optional<Zeroing.Step>> first) {
+        Operation<Void> whole = state.begin(0, false);
+        Optional<MirachException> refusal = refusal(offsetBytes, lengthBytes, Long.MAX_VALUE, true);
+        if (refusal.isPresent()) {
+            return whole.endAtOnce(refusal, null);
+        }
+        continueWith(first.get(), whole);
+        return whole.result;
     }
 
-    private void startChange(
-            Operation<Void> operation,
+    private void continueWith(Optional<Zeroing.Step> next, Operation<Void> whole) {
+        if (next.isEmpty()) {
+            whole.endAtOnce(Optional.empty(), null);
+            return;
+        }
+        long dueNanos = Scheduler.nanoTime();
+        writeLimits.pass(next.get().chargedBytes(), () -> startStep(next.get(), dueNanos, whole));
+    }
+
+    private void startStep(Zeroing.Step step, long dueNanos, Operation<Void> whole) {
+        Operation<Optional<Zeroing.Step>> operation = state.beginStep(dueNanos);
+        CompletableFuture<Void> settled = new CompletableFuture<>();
+        operation.result.whenComplete(
+                (next, failure) -> {
+                    if (failure == null) {
+                        continueWith(next, whole);
+                    } else {
+                        // A step that timed out is still on its way.
+                        settled.thenRun(whole::settle);
+                        whole.fail(failure);
+                    }
+                });
+        startChange(
+                operation,
+                step.offsetBytes(),
+                step.endBytes(),
+                step.run(),
+                () -> settled.complete(null));
+    }
+
+    /** Runs a write of any kind; {@code cleanUp} runs when nothing of it is on its way any more. */
+    private <T> void startChange(
+            Operation<T> operation,
             long offsetBytes,
             long endBytes,
-            Supplier<CompletableFuture<Void>> run,
+            Supplier<CompletableFuture<T>> run,
             Runnable cleanUp) {
         state.waits.changed(Scheduler.nanoTime() - operation.begunNanos);
         CompletableFuture<Void> settled = new CompletableFuture<>();
@@ -263,17 +264,17 @@ class VolumeSession implements VolumeIo {
                         : state.abandoned
                                 .clear(offsetBytes, endBytes)
                                 .thenCompose(nothingInTheWay -> calls.requester().check());
-        CompletableFuture<Void> ended =
+        CompletableFuture<T> ended =
                 ready.isDone() ? run.get() : ready.thenCompose(checked -> run.get());
         ended.whenComplete(
-                (ok, failure) -> {
+                (value, failure) -> {
                     cleanUp.run();
                     operation.settle();
                     settled.complete(null);
                     if (failure != null) {
                         operation.fail(failure);
                     } else {
-                        operation.succeed(null);
+                        operation.succeed(value);
                     }
                 });
     }

@@ -7,7 +7,7 @@ package io.mirach.model;
  * @param readIops requests per second; 0 is no limit, as in all that follow
  * @param writeIops requests per second, of any kind that changes something
  * @param readBytesPerSecond of data
- * @param writeBytesPerSecond of data; zeroing and discarding carry none
+ * @param writeBytesPerSecond of data and of zeroes that are stored; holes carry none
  * @param burstMs milliseconds, {@link #MIN_BURST_MS} to {@link #MAX_BURST_MS}
  */
 public record IoLimits(

@@ -11,10 +11,12 @@ import io.mirach.client.MirachClient;
 import io.mirach.client.MirachClientConfig;
 import io.mirach.client.MirachClients;
 import io.mirach.model.Attachment;
+import io.mirach.model.IoLimits;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -44,6 +46,11 @@ abstract class ClientOnFakeCluster {
 
     static MirachClient connect(MirachClientConfig config) throws Exception {
         return MirachClients.connect(config).get(30, TimeUnit.SECONDS);
+    }
+
+    void limit(IoLimits limits) {
+        var volumes = Map.of(FakeCluster.VOLUME_ID, cluster.volume().withLimits(limits));
+        cluster.change(old -> FakeCluster.with(old, volumes, old.access(), old.placementGroups()));
     }
 
     List<CompletableFuture<Void>> writeBlocks(int count) {

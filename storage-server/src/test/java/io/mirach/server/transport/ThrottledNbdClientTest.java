@@ -21,7 +21,6 @@ import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
@@ -65,11 +64,6 @@ class ThrottledNbdClientTest extends ClientOnFakeCluster implements ExportCatalo
     void closeServer() throws IOException {
         socket.close();
         server.close(Duration.ofSeconds(1)).join();
-    }
-
-    private void limit(IoLimits limits) {
-        var volumes = Map.of(FakeCluster.VOLUME_ID, cluster.volume().withLimits(limits));
-        cluster.change(old -> FakeCluster.with(old, volumes, old.access(), old.placementGroups()));
     }
 
     private static ByteBuffer requests(int type, int count, int lengthBytes) {
