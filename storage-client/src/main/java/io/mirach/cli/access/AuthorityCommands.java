@@ -85,7 +85,8 @@ final class AuthorityCommands {
                 names = "--ca-cert",
                 paramLabel = "FILE",
                 description =
-                        "An issuing CA certificate from your own PKI, followed by its chain, in PEM.")
+                        "An issuing CA certificate from your own PKI, followed by its chain up to"
+                                + " the root, in PEM.")
         Optional<Path> certificates = Optional.empty();
 
         @Option(

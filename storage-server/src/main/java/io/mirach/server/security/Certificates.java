@@ -54,7 +54,7 @@ import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.bouncycastle.util.IPAddress;
 
-/** Makes CAs, and issues certificates by them. The only user of Bouncy Castle. */
+/** Makes CAs, and issues certificates by them. */
 public final class Certificates {
     private static final Duration CA_LIFE = Duration.ofDays(25 * 365);
     private static final Duration LIFE = Duration.ofDays(90);
@@ -68,7 +68,6 @@ public final class Certificates {
     private static final Duration CA_BACKDATED = Duration.ofDays(10 * 365);
     private static final int SERIAL_BITS = 127;
     private static final int MAX_COMMON_NAME = 64;
-    private static final int CERTIFICATE_SIGNING = 5;
 
     private Certificates() {}
 
@@ -209,14 +208,14 @@ public final class Certificates {
         return warnings;
     }
 
-    /** An issuing CA of the operator's. Fails with INVALID_ARGUMENT if it could not issue. */
+    /**
+     * An issuing CA of the operator's. Fails with INVALID_ARGUMENT if it could not issue, or if
+     * clients would reject what it issues.
+     */
     public static Authority imported(String certificates, String privateKey, Instant now) {
         try {
             List<X509Certificate> chain = Pem.certificates(certificates);
-            if (chain.isEmpty()
-                    || chain.get(0).getBasicConstraints() < 0
-                    || (chain.get(0).getKeyUsage() != null
-                            && !chain.get(0).getKeyUsage()[CERTIFICATE_SIGNING])) {
+            if (chain.isEmpty() || chain.get(0).getBasicConstraints() < 0) {
                 throw new IllegalArgumentException(
                         "the first certificate must be that of a CA, in PEM");
             }
@@ -232,16 +231,17 @@ public final class Certificates {
                             Pem.of(chain),
                             Pem.of(privateKey(privateKey)),
                             Optional.empty());
-            Pem.certificates(
+            List<X509Certificate> trial =
+                    Pem.certificates(
                             issue(
                                     authority,
                                     new UUID(0, 0),
                                     Grant.ofNode("trial"),
                                     Pem.newKey().getPublic(),
                                     List.of(),
-                                    now))
-                    .get(0)
-                    .verify(chain.get(0).getPublicKey());
+                                    now));
+            trial.get(0).verify(chain.get(0).getPublicKey());
+            StrictChain.require(trial, now);
             return authority;
         } catch (GeneralSecurityException e) {
             throw unfit(

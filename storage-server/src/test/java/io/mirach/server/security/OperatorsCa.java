@@ -11,8 +11,10 @@ import java.util.Date;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.BasicConstraints;
 import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.KeyUsage;
 import org.bouncycastle.cert.X509v3CertificateBuilder;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
@@ -37,6 +39,7 @@ record OperatorsCa(X500Name name, KeyPair key, String chain) {
 
     private OperatorsCa sign(X500Name subject, KeyPair own, int pathLength) throws Exception {
         Instant now = Instant.now();
+        JcaX509ExtensionUtils ids = new JcaX509ExtensionUtils();
         X509v3CertificateBuilder builder =
                 new JcaX509v3CertificateBuilder(
                                 name,
@@ -46,7 +49,16 @@ record OperatorsCa(X500Name name, KeyPair key, String chain) {
                                 subject,
                                 own.getPublic())
                         .addExtension(
-                                Extension.basicConstraints, true, new BasicConstraints(pathLength));
+                                Extension.basicConstraints, true, new BasicConstraints(pathLength))
+                        .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign))
+                        .addExtension(
+                                Extension.subjectKeyIdentifier,
+                                false,
+                                ids.createSubjectKeyIdentifier(own.getPublic()))
+                        .addExtension(
+                                Extension.authorityKeyIdentifier,
+                                false,
+                                ids.createAuthorityKeyIdentifier(key.getPublic()));
         X509Certificate signed =
                 new JcaX509CertificateConverter()
                         .getCertificate(
