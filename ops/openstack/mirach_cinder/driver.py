@@ -81,10 +81,11 @@ class MirachDriver(driver.VolumeDriver):  # type: ignore[misc]
         return None, False
 
     def _create(self, volume: objects.Volume, path: str, how: Json, source: str) -> None:
+        type_tags = {} if _is_cinders_own(volume) else _type_tags(volume.volume_type_id)
         body = {
             "name": volume.name,
             "sizeBytes": volume.size * units.Gi,
-            "labels": {"tags": {**_tags(volume), **_type_tags(volume.volume_type_id), _SOURCE_TAG: source}},
+            "labels": {"tags": {**_tags(volume), **type_tags, _SOURCE_TAG: source}},
             "limits": limits_of(volume.volume_type_id, volume.size),
             # Mirach refuses a clone whose parent lies in another.
             "pool": settle_pool(volume),
@@ -144,7 +145,8 @@ class MirachDriver(driver.VolumeDriver):  # type: ignore[misc]
             # Cinder copies it, if it may migrate.
             return False, None
         # A tag that an operator has set stays, unless a type names it.
-        labels = {"tags": _type_tags(new_type.id), "untag": list(_type_tags(volume.volume_type_id))}
+        type_tags = {} if _is_cinders_own(volume) else _type_tags(new_type.id)
+        labels = {"tags": type_tags, "untag": list(_type_tags(volume.volume_type_id))}
         self._set(volume, {"limits": limits_of(new_type.id, volume.size), "labels": labels})
         # Else Cinder records the pool that the scheduler has chosen.
         return True, {"host": volume.host}
@@ -273,6 +275,14 @@ def _tags(volume: objects.Volume) -> dict[str, str]:
         "cinder/project": _printable(volume.project_id),
         "cinder/name": _printable(volume.display_name),
     }
+
+
+def _is_cinders_own(volume: objects.Volume) -> bool:
+    """Return whether it is a cached image or a temporary copy. Backups of those would outlive them."""
+    if volume.project_id == cfg.CONF.cinder_internal_tenant_project_id:
+        return True
+    # A migration's target counts as temporary, but becomes the tenant's volume.
+    return not volume.use_quota and not (volume.migration_status or "").startswith("target:")
 
 
 def _type_tags(volume_type_id: Optional[str]) -> dict[str, str]:

@@ -5,7 +5,7 @@ import time
 import urllib.parse
 import uuid
 from collections.abc import Sequence
-from typing import Optional, TypeVar, cast
+from typing import NamedTuple, Optional, TypeVar, cast
 
 from cinder import context, coordination, exception, objects
 from oslo_log import log
@@ -38,6 +38,12 @@ def check_connector(connector: Json) -> None:
         raise exception.InvalidConnectorException(missing="host")
 
 
+class _Doubt(NamedTuple):
+    volume: objects.Volume
+    # The ids of reserved attachments. Cinder is about to record the order's connector in one of them.
+    reserved: Sequence[str] = ()
+
+
 class HostOrders:
     """Gives and withdraws the orders of one back end. Thread-safe."""
 
@@ -46,13 +52,20 @@ class HostOrders:
             raise exception.InvalidConfigurationValue(option="mirach_gateways (one or two)", value=shared_gateways)
         self._api = api
         self._shared_gateways = list(shared_gateways)
-        # Orders that Cinder may never ask to end, by volume id and NQN: that of a failed attach, and one that was
-        # kept for an attachment which may have been ending too. Each stays here until it is withdrawn or given again.
-        self._doubtful: dict[tuple[str, str], objects.Volume] = {}
+        # Orders that Cinder may never ask to end, by volume id and NQN: that of a failed or unrecorded attach, and one
+        # that was kept for an attachment which may have been ending too. Each stays here until it is withdrawn,
+        # recorded or given again.
+        self._doubtful: dict[tuple[str, str], _Doubt] = {}
 
-    @_in_turn
     def give(self, volume: objects.Volume, connector: Json) -> Json:
         """Return what os-brick needs to connect."""
+        # If this takes too long, Nova deletes its reserved attachment, and the driver is not told. That can happen
+        # while we wait for the lock, so look first. Cinder's own copies have no attachment, and no mount point.
+        attachments = _attachments(volume) if "mountpoint" in connector else {}
+        return self._give(volume, connector, reserved=[each for each, known in attachments.items() if not known])
+
+    @_in_turn
+    def _give(self, volume: objects.Volume, connector: Json, reserved: Sequence[str]) -> Json:
         nqn = connector["nqn"]
         present = _connectors_of(volume, nqn)
         for other in present:
@@ -65,9 +78,12 @@ class HostOrders:
         for volume_id, other_nqn in list(self._doubtful):
             if volume_id == volume.id and other_nqn != nqn:
                 self._settle(volume, other_nqn)
-        self._doubtful[volume.id, nqn] = volume
+        self._doubtful[volume.id, nqn] = _Doubt(volume)
         order = self._order(volume, connector, in_use=bool(present))
-        del self._doubtful[volume.id, nqn]
+        if reserved:
+            self._doubtful[volume.id, nqn] = _Doubt(volume, reserved)
+        else:
+            del self._doubtful[volume.id, nqn]
         return {
             "target_nqn": order["subsystem"],
             "vol_uuid": order["namespace"],
@@ -101,9 +117,9 @@ class HostOrders:
         if not _has_nqn(connector):
             return False
         nqn = connector["nqn"]
-        self._doubtful[volume.id, nqn] = volume
+        self._doubtful[volume.id, nqn] = _Doubt(volume)
         for _ in range(_RECORDING_S * 10):
-            connectors = _connectors(volume)
+            connectors = list(_attachments(volume).values())
             # The attachment that ends is still listed. One that Cinder made for a copy of its own never was.
             if connector in connectors:
                 connectors.remove(connector)
@@ -132,8 +148,8 @@ class HostOrders:
 
     def end_doubtful(self) -> None:
         """Withdraw those doubtful orders that have no attachment by now."""
-        for (_, nqn), volume in list(self._doubtful.items()):
-            self._end_if_doubtful(volume, nqn)
+        for (_, nqn), doubt in list(self._doubtful.items()):
+            self._end_if_doubtful(doubt.volume, nqn)
 
     @_in_turn
     def _end_if_doubtful(self, volume: objects.Volume, nqn: str) -> None:
@@ -141,7 +157,12 @@ class HostOrders:
             self._settle(volume, nqn)
 
     def _settle(self, volume: objects.Volume, nqn: str) -> None:
-        if not _connectors_of(volume, nqn):
+        attachments = _attachments(volume)
+        reserved = self._doubtful.get((volume.id, nqn), _Doubt(volume)).reserved
+        recorded = {each for each, connector in attachments.items() if connector and connector.get("nqn") == nqn}
+        if recorded.intersection(reserved):
+            del self._doubtful[volume.id, nqn]
+        elif not recorded and all(attachments[each] for each in reserved if each in attachments):
             self._withdraw(volume, nqn)
 
     def _withdraw(self, volume: objects.Volume, nqn: str) -> None:
@@ -169,14 +190,15 @@ def _own_gateway(connector: Json) -> str:
     return str(connector["host"]).lower()
 
 
-def _connectors(volume: objects.Volume) -> list[Optional[Json]]:
+def _attachments(volume: objects.Volume) -> dict[str, Optional[Json]]:
+    """Return their connectors by their ids."""
     # The volume's own list is as old as the request.
     attachments = objects.VolumeAttachmentList.get_all_by_volume_id(context.get_admin_context(), volume.id)
-    return [attachment.connector for attachment in attachments]
+    return {attachment.id: attachment.connector for attachment in attachments}
 
 
 def _connectors_of(volume: objects.Volume, nqn: str) -> list[Json]:
-    return [connector for connector in _connectors(volume) if connector and connector.get("nqn") == nqn]
+    return [connector for connector in _attachments(volume).values() if connector and connector.get("nqn") == nqn]
 
 
 def _portals(order: Json, connector: Json) -> list[tuple[Optional[str], Optional[int], str]]:

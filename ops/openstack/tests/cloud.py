@@ -74,7 +74,7 @@ class Cloud:
     def volume_record(self, **fields):
         usual = {"size": 1, "status": "available", "attach_status": "detached", "volume_type_id": self.type().id}
         record = objects.Volume(
-            self.context, user_id="user", project_id=TENANT, **{"host": HOST + "#default", **usual, **fields}
+            self.context, user_id="user", **{"project_id": TENANT, "host": HOST + "#default", **usual, **fields}
         )
         record.create()
         return objects.Volume.get_by_id(self.context, record.id)

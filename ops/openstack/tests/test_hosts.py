@@ -6,6 +6,7 @@ from cinder import exception
 from nvme import Disk, connector
 
 ONE, TWO = connector("compute-1"), connector("compute-2")
+NOVA = {**ONE, "mountpoint": "/dev/vdb"}
 
 
 def test_two_hosts_share_a_volume_and_are_fenced_one_by_one(cloud):
@@ -48,7 +49,7 @@ def test_a_host_keeps_the_volume_until_its_last_attachment_ends(cloud, ordered):
 
 def test_the_end_of_an_unlisted_connection_leaves_the_hosts_attachment(cloud, driver, ordered):
     volume = cloud.volume()
-    cloud.attach(volume, {**ONE, "mountpoint": "/dev/vdb"})
+    cloud.attach(volume, NOVA)
     driver.initialize_connection(volume, ONE)
     driver.terminate_connection(volume, ONE, force=True)
     assert ordered(volume) == {ONE["nqn"]}
@@ -56,9 +57,41 @@ def test_the_end_of_an_unlisted_connection_leaves_the_hosts_attachment(cloud, dr
 
 def test_statistics_do_not_end_an_unlisted_connection(cloud, driver, ordered):
     volume = cloud.volume()
+    unrelated = cloud.reserve(volume)
     driver.initialize_connection(volume, ONE)
+    volume.finish_detach(unrelated.id)
     driver.get_volume_stats(refresh=True)
     assert ordered(volume) == {ONE["nqn"]}
+
+
+def test_an_attach_that_succeeds_after_nova_gave_up_leaves_no_order(cloud, driver, ordered, monkeypatch):
+    volume = cloud.volume()
+    reserved, order = cloud.reserve(volume), driver._hosts._order
+
+    def late(*arguments, **options):
+        # As Cinder's API deletes a reserved attachment.
+        volume.finish_detach(reserved.id)
+        return order(*arguments, **options)
+
+    monkeypatch.setattr(driver._hosts, "_order", late)
+    with pytest.raises(exception.VolumeAttachmentNotFound):
+        cloud.manager.attachment_update(cloud.context, volume, dict(NOVA), reserved.id)
+    assert ordered(volume)
+    driver.get_volume_stats(refresh=True)
+    assert not ordered(volume)
+
+
+def test_an_order_stays_while_cinder_records_it_and_is_then_beyond_doubt(cloud, driver, ordered):
+    volume = cloud.volume()
+    reserved = cloud.reserve(volume)
+    driver.initialize_connection(volume, NOVA)
+    cloud.attach(volume, TWO)
+    driver.get_volume_stats(refresh=True)
+    reserved.connector = NOVA
+    reserved.save()
+    driver.get_volume_stats(refresh=True)
+    assert ordered(volume) == {ONE["nqn"], TWO["nqn"]}
+    assert (volume.id, ONE["nqn"]) not in driver._hosts._doubtful
 
 
 @pytest.mark.parametrize("next_call", ["statistics", "attach"])

@@ -71,3 +71,21 @@ def test_the_backup_tag_follows_the_type(cloud, driver, shown):
     driver.retype(cloud.context, source, cloud.type(), {}, {})
     driver.retype(cloud.context, clone, gold, {}, {})
     assert [shown(each)["labels"]["tags"].get("backup") for each in (source, clone)] == [None, "gold"]
+
+
+@pytest.mark.parametrize(
+    ("fields", "tag"),
+    [
+        ({"project_id": "internal"}, None),
+        ({"use_quota": False}, None),
+        ({"use_quota": False, "migration_status": "target:1"}, "gold"),
+        ({"use_quota": False, "migration_status": "target:1", "project_id": "internal"}, None),
+    ],
+)
+def test_cached_images_and_temporary_clones_are_not_backed_up(cloud, driver, shown, fields, tag):
+    gold = type_with(cloud, **{"mirach:backup": "gold"})
+    clone = cloud.volume_record(volume_type_id=gold.id, **fields)
+    driver.create_cloned_volume(clone, cloud.volume(volume_type_id=gold.id))
+    assert shown(clone)["labels"]["tags"].get("backup") == tag
+    driver.retype(cloud.context, clone, gold, {}, {})
+    assert shown(clone)["labels"]["tags"].get("backup") == tag
