@@ -1,13 +1,14 @@
 """The real os-brick, nvme-cli, udev and kernel attach a volume by the driver's connection data."""
 
 import json
+import re
 import shlex
 import struct
 import subprocess
 import sys
 from pathlib import Path
 
-from cluster import await_true
+from cluster import NODES, await_true
 from guest import OPS, Guest, image, module
 from nvme import GIB, connector
 
@@ -134,3 +135,30 @@ def test_lvm_activates_nothing_on_a_disk_of_a_driver(cloud, tmp_path):
         assert activates("vgchange -ay")
         host.run("""echo 'devices { global_filter = [ "r|^/dev/mirach-guest/|" ] }' >/etc/lvm/lvm.conf""")
         assert not activates("vgchange -ay"), "the manual's filter"
+
+
+def test_nova_waits_for_the_cluster_after_a_power_cut_but_not_for_ever(cluster, tmp_path):
+    unit = (OPS / "openstack/nova-compute.conf").read_text().replace("\\\n", " ").replace("$$", "$")
+    settings, command = re.search(r"(?ms)^Environment=(.*?)$.*^ExecStartPre=-\+(.*?)$", unit).groups()
+    gateway = cluster.admin("GET", "/v1/gateways")[0]
+    port = gateway["nvmeUris"][0].rpartition(":")[2]
+    with image({}) as folder, Guest(folder, tmp_path / "console") as host:
+
+        def wait(seconds, *, enabled=True):
+            host.run(f"ln -sf {str(enabled).lower()}.sh /usr/bin/systemctl")
+            variables = f"export {settings} MIRACH_NVME_PORT={port} MIRACH_WAIT_SECONDS={seconds}"
+            return int(host.run(f"{variables}; {command} 2>/dev/console && echo 0 || echo $?"))
+
+        host.boot()
+        host.forward(port)
+        host.run("cd /usr/bin; for each in true false; do echo $each >$each.sh; chmod +x $each.sh; done")
+        for name in (*NODES, gateway["name"]):
+            cluster.kill(name)
+        cluster.start(gateway["name"])
+        cluster.start(NODES[0])
+        assert wait(20, enabled=False) == 0
+        assert wait(20) == 124
+        for node in NODES[1:]:
+            cluster.start(node)
+        assert wait(300) == 0
+        assert not host.run("ls /sys/class/nvme")

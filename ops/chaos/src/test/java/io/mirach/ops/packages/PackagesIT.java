@@ -149,6 +149,8 @@ class PackagesIT {
         Path lib = PACKAGES.get("mirach-cinder").resolve("usr/lib");
         assertThat(lib.resolve("python3/dist-packages/mirach_cinder/driver.py")).isNotEmptyFile();
         assertThat(lib.resolve("udev/rules.d/60-mirach-nvme.rules")).isNotEmptyFile();
+        assertThat(lib.resolve("systemd/system/nova-compute.service.d/mirach.conf"))
+                .isNotEmptyFile();
     }
 
     @Test
