@@ -37,7 +37,8 @@ def test_the_plug_in_maps_disks(cluster, tmp_path):
         guest.forward(*(address.rpartition(":")[2] for address in addresses))
         await_true(lambda: [each["state"] for each in cluster.admin("GET", "/v1/gateways")] == ["UP", "DOWN"])
         where = f"MIRACH_ENDPOINT={','.join(cluster.endpoints)} MIRACH_TOKEN_FILE=/token MIRACH_CA=/ca.pem"
-        for test in ("sequences.t vzdump", "sequences.t 'pvesm export and import'", "plugin.t 'a disk in use'"):
+        sequences = ("vzdump", "pvesm export and import", "a name is reused after mirach unmap")
+        for test in (*(f"sequences.t '{name}'" for name in sequences), "plugin.t 'a disk in use'"):
             print(guest.run(f"uname -r; {where} MIRACH_MAP=1 /proxmox/t/{test}"), flush=True)
         assert not guest.run("ls /sys/class/nvme")
     assert not cluster.admin("GET", "/v1/hosts")

@@ -4,12 +4,13 @@
 
 use v5.36;
 
+use Cwd qw(abs_path);
 use File::Temp qw(tempdir);
 use JSON::PP qw(encode_json);
 use Test::More;
 
 my $here;
-BEGIN { ($here) = __FILE__ =~ m{\A(.*)/} }
+BEGIN { ($here) = abs_path(__FILE__) =~ m{\A(.*)/} }
 use lib "$here/lib", "$here/..";
 use PVE::Storage::Custom::MirachPlugin;
 
@@ -52,11 +53,11 @@ wait;
 is $?, 0, 'a silent node costs one short timeout';
 
 open my $program, '>', "$root/mirach" or die $!;
-print {$program} "#!/bin/sh\necho /dev/disk/by-id/\$5\n";
+print {$program} "#!/bin/sh\necho \$5 >$root/endpoints\nROOT=$root exec $here/mirach \"\$@\"\n";
 close $program and chmod 0755, "$root/mirach" or die $!;
 $plugin->activate_volume('s', $scfg, $name);
 is_deeply \@timeouts, [], 'and none in the next process';
-like readlink("$root/dev/mirach/s.$name"), qr{/well:1,silent:1\z}, 'or in `mirach`';
+is `cat $root/endpoints`, "well:1,silent:1\n", 'or in `mirach`';
 
 @hosts = { host => 'nqn.old', paths => [{ gateway => 'g', gatewayHost => 'pve2', state => 'OPTIMIZED', connected => 1 }] };
 like refusal(@$_), qr/still mapped on pve2/, "$_->[0] names a host that is connected"

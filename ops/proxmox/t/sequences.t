@@ -93,6 +93,31 @@ sequence vzdump => sub {
     is scalar(devices()), 1, 'the snapshot is unmapped, though nobody has deactivated it';
 };
 
+# PVE::CLI::pct, which activates the disk first only since 2024
+sequence 'pct fsck' => sub {
+    my $disk = disk();
+    my $path = pve(map_volume => $disk);
+    ok -e $path && !tainted($path), 'gets an inactive disk';
+    pve(unmap_volume => $disk);
+    is_deeply [devices(), glob "$root/dev/mirach/*"], [], 'and leaves it inactive';
+    pve(deactivate_volumes => [$disk]);
+};
+
+sequence 'a name is reused after mirach unmap' => sub {
+    my ($old, $new) = (disk(), "$store:vm-101-disk-0");
+    my ($from, $to) = map {tr/:/./r} $old, $new;
+    pve(activate_volumes => [$old]);
+    write_to($old, 'first');
+    local $ENV{MIRACH_TOKEN} = $scfg{'mirach-token-file'} && contents($scfg{'mirach-token-file'}) =~ s/\s+//r;
+    is system(qw(mirach unmap), $from, '--endpoint', $scfg{'mirach-endpoints'}), 0;
+    ok ref api(POST => "volumes/$from/rename", { name => $to }), 'another node gives the disk to another guest';
+    rename "$folder/volumes/$from", "$folder/volumes/$to" if !$mapping;
+    is substr(contents(pve(map_volume => $new)), 0, 5), 'first', 'which comes here';
+    is disk(), $old;
+    ok !-e pve(path => $old), 'the old link leads nowhere';
+    is substr(contents(pve(map_volume => $old)), 0, 5), "\0" x 5, 'until the new disk is mapped';
+};
+
 # PVE::API2::Qemu, clone_vm; PVE::QemuServer::clone_disk
 sequence 'qm clone --snapname' => sub {
     my ($disk, $cloudinit) = (disk(), disk('vm-100-cloudinit'));

@@ -376,10 +376,7 @@ sub volume_size_info ($class, $scfg, $storeid, $volname, @) {
     return wantarray ? ($volume->{sizeBytes}, 'raw', $volume->{allocatedBytes} // 0, undef) : $volume->{sizeBytes};
 }
 
-my sub device_bytes ($path) {
-    open my $disk, '<', $path or die "cannot open $path: $!\n";
-    return sysseek($disk, 0, 2);
-}
+my sub device_bytes ($path) { open my $disk, '<', $path or die "cannot open $path: $!\n"; return sysseek($disk, 0, 2) }
 
 sub volume_resize ($class, $scfg, $storeid, $volname, $bytes, $running = undef, $snapname = undef) {
     die "a snapshot keeps its size\n" if $snapname;
@@ -392,6 +389,13 @@ sub volume_resize ($class, $scfg, $storeid, $volname, $bytes, $running = undef, 
         sleep 0.1;
     }
     return 1;
+}
+
+# A link outlives `mirach unmap`, and its volume may return under another guest's name. Linux uses no diskseq twice.
+my sub unique_name ($disk) {
+    my ($folder, $inode) = ("$ROOT/dev/disk/by-diskseq", join ' ', (stat $disk)[0, 1]);
+    my $number = max(map { m{/(\d+)\z} } grep { $inode && $inode eq join ' ', (stat)[0, 1] } glob "$folder/*");
+    return "$folder/" . ($number // die "udev has made no link in $folder for $disk\n");
 }
 
 # Shared, since a migration starts its target while the source runs.
@@ -407,9 +411,8 @@ sub activate_volume ($class, $storeid, $scfg, $volname, $snapname = undef, @) {
     make_path("$ROOT/run/udev/mirach");
     open my $mark, '>', mark_of($volume) or die "cannot mark the disk of $volname: $!\n";
     my $printed = mirach($scfg, 'map', disk_name($storeid, $volname, $snapname), $snapname ? () : '--shared');
-    # Only that name is never given to another volume's disk.
     my ($disk) = $printed =~ m{^(/dev/disk/by-id/\S+)$}m or die "udev has made no link for the disk of $volname\n";
-    set_link($link, "$ROOT$disk") or die "cannot make $link: $!\n";
+    set_link($link, unique_name("$ROOT$disk")) or die "cannot make $link: $!\n";
     return 1;
 }
 
@@ -424,6 +427,13 @@ sub deactivate_volume ($class, $storeid, $scfg, $volname, $snapname = undef, @) 
     unmark(volume_name($storeid, $volname)) if !$snapname;
     return 1;
 }
+
+sub map_volume ($class, $storeid, $scfg, $volname, $snapname = undef, @) {
+    $class->activate_volume($storeid, $scfg, $volname, $snapname);
+    return scalar $class->path($scfg, $volname, $storeid, $snapname);
+}
+
+sub unmap_volume ($class, @arguments) { return $class->deactivate_volume(@arguments) }
 
 # ---- snapshots ----
 
@@ -480,14 +490,10 @@ sub volume_import_formats ($class, $scfg, $storeid, $volname, $snap = undef, $ba
 sub volume_export_formats ($class, @arguments) { return $class->volume_import_formats(@arguments) }
 
 # Loaded late, so that all else works where an upgrade has copied only this file.
-sub volume_export (@arguments) {
-    require PVE::Storage::Custom::Mirach::Streams;
-    return PVE::Storage::Custom::Mirach::Streams::volume_export(@arguments);
-}
+my sub streams ($method) { require PVE::Storage::Custom::Mirach::Streams; return PVE::Storage::Custom::Mirach::Streams->can($method) }
 
-sub volume_import (@arguments) {
-    require PVE::Storage::Custom::Mirach::Streams;
-    return PVE::Storage::Custom::Mirach::Streams::volume_import(@arguments);
-}
+sub volume_export (@arguments) { return streams('volume_export')->(@arguments) }
+
+sub volume_import (@arguments) { return streams('volume_import')->(@arguments) }
 
 1;

@@ -34,7 +34,9 @@ sub deactivate_volumes ($cfg, $volids, $snap = undef) { $plugin->deactivate_volu
 
 sub path ($cfg, $volid, $snap = undef) { return $plugin->path((located($cfg, $volid))[0, 2, 1], $snap) }
 
-sub map_volume (@arguments) { return scalar path(@arguments) }
+sub map_volume ($cfg, $volid, $snap = undef) { return $plugin->map_volume(store_first($cfg, $volid), $snap, undef) }
+
+sub unmap_volume ($cfg, $volid, $snap = undef) { return $plugin->unmap_volume(store_first($cfg, $volid), $snap) }
 
 sub volume_has_feature ($cfg, $feature, $volid, $snap = undef) {
     my ($scfg, @names) = located($cfg, $volid);
