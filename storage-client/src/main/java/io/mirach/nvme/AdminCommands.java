@@ -7,8 +7,8 @@ import java.util.function.Supplier;
 /** What the admin queues of I/O and discovery controllers have in common. */
 // Confined to its connection's event loop.
 abstract class AdminCommands implements Queue {
-    /** Replies take no memory from the budget, so they are small. */
-    static final int MAX_LOG_BYTES = 16 << 10;
+    /** Replies take no memory from the budget, so only one at a time may be larger. */
+    static final int SMALL_LOG_BYTES = 16 << 10;
 
     private static final int GET_LOG_PAGE = 0x02;
     private static final int IDENTIFY = 0x06;
@@ -44,6 +44,7 @@ abstract class AdminCommands implements Queue {
     private long keepAliveMs;
     private int configuration;
     private int notices;
+    private boolean sendsLargeLog;
 
     AdminCommands(QueueConnection connection, long keepAliveMs) {
         this.connection = connection;
@@ -161,24 +162,28 @@ abstract class AdminCommands implements Queue {
     final void sendLog(Command command, Supplier<ByteBuf> page) {
         long bytes = 4 * ((((command.dword11 & 0xffffL) << 16) | (command.dword10 >>> 16)) + 1);
         long offset = Integer.toUnsignedLong(command.dword12);
+        boolean large = bytes > SMALL_LOG_BYTES;
         Status form =
-                bytes > MAX_LOG_BYTES || command.dword13 != 0 || offset % 4 != 0
+                command.dword13 != 0 || offset % 4 != 0
                         ? Status.INVALID_FIELD
                         : command.expectsData(bytes);
-        if (form != Status.SUCCESS) {
-            fail(command, form);
+        if (form != Status.SUCCESS || (large && sendsLargeLog)) {
+            fail(command, form == Status.SUCCESS ? Status.SEQUENCE_ERROR : form);
             return;
         }
         ByteBuf whole = page.get();
-        if (offset > whole.capacity()) {
+        // SPDK asks for the whole discovery log at once, by a size that it has read earlier.
+        if (offset > whole.capacity() || bytes > whole.capacity() + Pdu.MAX_TRANSFER_BYTES) {
             fail(command, Status.INVALID_FIELD);
             return;
         }
         int known = (int) Math.min(bytes, whole.capacity() - offset);
-        send(
-                command,
+        sendsLargeLog |= large;
+        connection.answer(
+                command.id,
                 Unpooled.wrappedBuffer(new byte[(int) bytes])
-                        .setBytes(0, whole, (int) offset, known));
+                        .setBytes(0, whole, (int) offset, known),
+                () -> sendsLargeLog &= !large);
     }
 
     final void send(Command command, ByteBuf data) {

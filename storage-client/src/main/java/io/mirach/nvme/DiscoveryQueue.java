@@ -101,7 +101,7 @@ final class DiscoveryQueue extends AdminCommands {
         Identity.text(page, 4, 20, "discovery"); // SN
         Identity.text(page, 24, 40, "Mirach"); // MN
         Identity.text(page, 64, 8, "1"); // FR
-        page.setByte(77, Integer.numberOfTrailingZeros(MAX_LOG_BYTES / 4096)); // MDTS
+        page.setByte(77, Integer.numberOfTrailingZeros(SMALL_LOG_BYTES / 4096)); // MDTS
         page.setShortLE(78, id);
         page.setIntLE(80, Identity.VERSION);
         page.setIntLE(92, LOG_CHANGE_NOTICES); // OAES

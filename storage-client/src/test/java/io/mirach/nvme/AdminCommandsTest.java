@@ -72,6 +72,17 @@ class AdminCommandsTest {
     }
 
     @Test
+    void largeLogsAreBoundedAndSentOneAtATime() {
+        byte[] large = admin.pdus.command(HostPdus.log(1, 1, 1 << 20), new byte[0]);
+        admin.send(HostPdus.bytes(2 * large.length).put(large).put(large).array());
+
+        assertThat(admin.answer().data()).hasSize(1 << 20);
+        assertThat(admin.answer().status()).isEqualTo(0x0c);
+        assertThat(admin.call(HostPdus.log(1, 1, 1 << 20)).status()).isZero();
+        assertThat(admin.call(HostPdus.log(1, 1, 2 << 20)).status()).isEqualTo(0x4002);
+    }
+
+    @Test
     void readingClearsTheChangedNamespacesUnlessItRetainsThem() {
         assertThat(log(4).page().getInt(0)).isZero();
         target.subsystem.follow(target.subsystem.order(), 2 * OneSubsystem.SIZE_BYTES);

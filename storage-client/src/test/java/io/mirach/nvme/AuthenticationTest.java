@@ -20,6 +20,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Who is admitted, and what discovery shows. NvmeAuthenticationIT checks the arithmetic against
@@ -193,8 +195,12 @@ class AuthenticationTest {
     }
 
     private static List<String> listedTo(RawHost host) {
+        return listedTo(host, 7);
+    }
+
+    private static List<String> listedTo(RawHost host, int entries) {
         assertThat(enable(host)).isZero();
-        ByteBuffer log = host.call(entry(0x02, 2, 0, 8192, 0x70 | (2047 << 16))).page();
+        ByteBuffer log = host.call(HostPdus.log(0x70, 2, 1024 * (1 + entries))).page();
         return IntStream.rangeClosed(1, log.getInt(8))
                 .mapToObj(
                         n ->
@@ -216,6 +222,21 @@ class AuthenticationTest {
         assertThat(listedTo(host)).containsExactly(NQN, open);
         assertThat(listedTo(discovering("nqn.other"))).containsExactly(foreign);
         assertThat(listedTo(discovering("nqn.unknown"))).isEmpty();
+    }
+
+    /** SPDK does so, whatever limit is announced. */
+    @ParameterizedTest
+    @ValueSource(ints = {16, 1100})
+    void theWholeDiscoveryLogCanBeReadAtOnce(int mappings) {
+        List<String> offered =
+                Stream.generate(() -> offer("nqn.other", "127.0.0.1", Optional.empty()))
+                        .limit(mappings)
+                        .toList();
+        RawHost host = discovering("nqn.other");
+
+        assertThat(listedTo(host, mappings)).isEqualTo(offered);
+        // By a count from before mappings were removed.
+        assertThat(listedTo(host, mappings + 9)).isEqualTo(offered);
     }
 
     @Test

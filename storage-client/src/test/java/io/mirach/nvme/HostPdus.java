@@ -40,6 +40,11 @@ record HostPdus(boolean headerDigest, boolean dataDigest) {
                 lengthBytes / 512 - 1);
     }
 
+    static ByteBuffer log(int page, int id, int lengthBytes) {
+        int dwords = lengthBytes / 4 - 1;
+        return entry(0x02, id, 0, lengthBytes, page | (dwords << 16), dwords >>> 16);
+    }
+
     byte[] initialize() {
         return bytes(128)
                 .put(2, (byte) 128)
