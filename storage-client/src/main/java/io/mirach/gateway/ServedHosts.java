@@ -6,6 +6,7 @@ import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
 import io.mirach.model.HostOrder;
 import io.mirach.model.HostSecrets;
+import io.mirach.model.ReservationState;
 import io.mirach.model.Volume;
 import io.mirach.model.VolumeAccess;
 import io.mirach.nvme.Subsystem;
@@ -49,7 +50,7 @@ final class ServedHosts implements SubsystemCatalog {
     private CompletableFuture<Void> asked = CompletableFuture.completedFuture(null);
     private Optional<CompletableFuture<Void>> next = Optional.empty();
     private final Map<String, Fetched> secrets = new HashMap<>();
-    private long version;
+    private Optional<ClusterImage> followed = Optional.empty();
     private boolean closed;
 
     /**
@@ -69,12 +70,16 @@ final class ServedHosts implements SubsystemCatalog {
         this.heardNanos = nanoTime.getAsLong();
     }
 
-    /** Does what a map orders, unless a newer one is known. */
+    /**
+     * Does what a map orders, unless a newer one is known. To be called as the client's listener: a
+     * preempt must cancel requests before they go on under that map.
+     */
     synchronized void follow(ClusterImage image) {
-        if (closed || image.version() <= version) {
+        if (closed || image.version() <= followed.map(ClusterImage::version).orElse(0L)) {
             return;
         }
-        version = image.version();
+        ClusterImage before = followed.orElse(image);
+        followed = Optional.of(image);
         Set<String> ordered = new HashSet<>();
         for (VolumeAccess access : image.access().values()) {
             for (HostOrder order : access.hostsAt(gateway).toList()) {
@@ -85,10 +90,10 @@ final class ServedHosts implements SubsystemCatalog {
                                 order.subsystemNqn(), nqn -> subsystem(image, volume, order));
                 served.follow(order, volume.sizeBytes());
                 served.follow(access.reservationState());
-                access.heldFor(order.host())
-                        .map(Attachment::epoch)
-                        .filter(access.reservationState()::isPreempted)
-                        .ifPresent(served::preempted);
+                if (ReservationState.showsPreempt(
+                        order.host(), before.accessTo(order.volume()), access)) {
+                    served.preempted();
+                }
             }
         }
         secrets.keySet().retainAll(ordered);

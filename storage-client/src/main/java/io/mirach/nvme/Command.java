@@ -1,14 +1,18 @@
 package io.mirach.nvme;
 
+import io.mirach.client.Requester;
 import io.mirach.serving.Reservation;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import org.jspecify.annotations.Nullable;
 
 /** An entry of a submission queue, with the data that the host has sent for it. */
 // Confined to its connection's event loop.
 public final class Command extends Reservation {
     static final int FABRICS = 0x7f;
 
+    private static final int LENGTH_AT = 32;
+    private static final int DESCRIPTOR_AT = 39;
     private static final int INLINE_DESCRIPTOR = 0x01;
     private static final int TRANSPORT_DESCRIPTOR = 0x5a;
 
@@ -28,8 +32,8 @@ public final class Command extends Reservation {
     final int dword12;
     final int dword13;
 
-    /** {@link Subsystem#preemptedEpoch} when it arrived. */
-    long preemptedEpoch;
+    /** {@link Controller#requester} when it arrived on an I/O queue. */
+    @Nullable Requester requester;
 
     private final int descriptor;
     private final long inlineOffsetBytes;
@@ -42,16 +46,27 @@ public final class Command extends Reservation {
         id = entry.getUnsignedShortLE(index + 2);
         namespace = entry.getIntLE(index + 4);
         inlineOffsetBytes = entry.getLongLE(index + 24);
-        lengthBytes = entry.getUnsignedIntLE(index + 32);
-        descriptor = entry.getUnsignedByte(index + 39);
+        lengthBytes = entry.getUnsignedIntLE(index + LENGTH_AT);
+        descriptor = entry.getUnsignedByte(index + DESCRIPTOR_AT);
         dword10 = entry.getIntLE(index + 40);
         dword11 = entry.getIntLE(index + 44);
         dword12 = entry.getIntLE(index + 48);
         dword13 = entry.getIntLE(index + 52);
     }
 
+    /** How much data the entry at that index says is in its PDU. */
+    static long inlineBytes(ByteBuf entry, int index) {
+        return entry.getUnsignedByte(index + DESCRIPTOR_AT) == INLINE_DESCRIPTOR
+                ? entry.getUnsignedIntLE(index + LENGTH_AT)
+                : 0;
+    }
+
     public int id() {
         return id;
+    }
+
+    boolean isCancelled() {
+        return requester != null && requester.isCancelled();
     }
 
     boolean isFabrics(int type) {

@@ -49,7 +49,6 @@ final class Controller {
     final Subsystem subsystem;
     final int id;
     final UUID hostId;
-    final Requester requester = new Requester();
     final ReservationLog reservationLog = new ReservationLog();
     private final QueueConnection admin;
     private final Map<Integer, IoQueue> queues = new HashMap<>();
@@ -57,6 +56,7 @@ final class Controller {
     // Requests on their way, and one more until I/O has ended.
     private final AtomicInteger unsettled = new AtomicInteger(1);
     private final CompletableFuture<Void> settled = new CompletableFuture<>();
+    private volatile Requester requester = new Requester();
     private volatile @Nullable VolumeIo bound;
     // A live epoch that waits for its round trip, and whether that has begun.
     private @Nullable VolumeIo offered;
@@ -71,13 +71,38 @@ final class Controller {
     private boolean hostReadsPath;
     private boolean holdsIo;
     private boolean enabled;
-    private boolean ioEnded;
+    private volatile boolean ioEnded;
 
     Controller(Subsystem subsystem, int id, UUID hostId, QueueConnection admin) {
         this.subsystem = subsystem;
         this.id = id;
         this.hostId = hostId;
         this.admin = admin;
+    }
+
+    /** Of the commands that arrive now. A preempt or the end of I/O cancels it. */
+    Requester requester() {
+        return requester;
+    }
+
+    /**
+     * Cancels the commands that have arrived, wherever they wait, and goes on serving.
+     *
+     * @param volume the live epoch, if there is one
+     */
+    void abort(@Nullable VolumeIo volume) {
+        if (ioEnded) {
+            return;
+        }
+        // In this order: whoever sees the new volume sees the cancellation, and whoever sees the
+        // new requester sees the new volume.
+        requester.cancel();
+        Requester next = new Requester();
+        if (volume != null) {
+            bound = bound == null ? null : volume.forRequester(next);
+            offered = offered == null ? null : volume.forRequester(next);
+        }
+        requester = next;
     }
 
     /** The volume for a request, after which {@link #endRequest} is due; null while not bound. */

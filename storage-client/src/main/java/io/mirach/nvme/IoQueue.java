@@ -72,7 +72,7 @@ final class IoQueue implements Queue {
     @Override
     public void onCommand(Command command) {
         openCommands++;
-        command.preemptedEpoch = controller.subsystem.preemptedEpoch();
+        command.requester = controller.requester();
         Status verdict = BlockCommands.judge(command, controller.subsystem);
         if (verdict == Status.SUCCESS) {
             withoutMemory.add(command);
@@ -145,20 +145,19 @@ final class IoQueue implements Queue {
             throw new TransportError(
                     TransportError.Kind.DATA_OUT_OF_RANGE, 0, "other data than was asked for");
         }
-        if (header.last() != (header.lengthBytes() == missingBytes)) {
-            throw TransportError.inField(Pdu.FLAGS_AT, "only the last data is marked as such");
-        }
     }
 
     @Override
     public void onData(DataHeader header, ByteBuf data) {
         Transfer transfer = Objects.requireNonNull(transfers.get(header.tag()));
-        if (header.offsetBytes() == 0 && header.last()) {
+        boolean last =
+                header.offsetBytes() + header.lengthBytes() == transfer.command().lengthBytes;
+        if (header.offsetBytes() == 0 && last) {
             transfer.command().setData(data);
         } else {
             transfer.received().take(data);
             data.release();
-            if (!header.last()) {
+            if (!last) {
                 return;
             }
             transfer.command().setData(transfer.received().complete());
@@ -169,13 +168,16 @@ final class IoQueue implements Queue {
     }
 
     private void start(Command command) {
-        if (command.preemptedEpoch != controller.subsystem.preemptedEpoch()
-                && BlockCommands.changes(command)
-                && !ReservationCommands.includes(command)) {
-            finish(command, Status.RESERVATION_CONFLICT);
+        VolumeIo volume = controller.beginRequest();
+        if (command.isCancelled() && BlockCommands.changes(command)) {
+            if (volume != null) {
+                controller.endRequest();
+            }
+            finish(
+                    command,
+                    controller.hasEndedIo() ? Status.INACCESSIBLE : Status.RESERVATION_CONFLICT);
             return;
         }
-        VolumeIo volume = controller.beginRequest();
         if (volume == null) {
             if (controller.letsWait()) {
                 held.add(command);
@@ -210,9 +212,17 @@ final class IoQueue implements Queue {
     private void answer(Outcome outcome) {
         Command command = outcome.command();
         ByteBuf data = outcome.data();
-        if (outcome.failure() != null && controller.requester.isCancelled()) {
+        // Read first: the end of I/O is set before it cancels.
+        boolean cancelled = outcome.failure() != null && command.isCancelled();
+        if (outcome.failure() != null && controller.hasEndedIo()) {
             // The connection is about to close, and the host retries what has no answer.
             release(command);
+        } else if (cancelled && BlockCommands.changes(command)) {
+            finish(command, Status.RESERVATION_CONFLICT);
+        } else if (cancelled) {
+            // A preempted host may still be allowed to read.
+            command.requester = controller.requester();
+            start(command);
         } else if (outcome.failure() != null) {
             finish(command, statusOf(command, FutureFailure.named(outcome.failure())));
         } else if (data == null) {

@@ -33,12 +33,11 @@ public final class PduReader {
     }
 
     /**
-     * Of data that was asked for.
+     * Of data that was asked for. Lengths tell which is the last, whatever its flag says.
      *
      * @param tag of that request
      */
-    public record DataHeader(
-            int commandId, int tag, long offsetBytes, int lengthBytes, boolean last) {
+    public record DataHeader(int commandId, int tag, long offsetBytes, int lengthBytes) {
         static final int COMMAND_AT = 8;
         static final int TAG_AT = 10;
         static final int OFFSET_AT = 12;
@@ -184,13 +183,16 @@ public final class PduReader {
         if (type() == Pdu.HOST_DATA) {
             dataHeader = dataHeader(dataBytes);
             listener.onDataHeader(dataHeader);
+        } else if (Command.inlineBytes(header, Pdu.COMMON_BYTES) > dataBytes) {
+            // The rest of its data may follow, and would be taken for the next PDU.
+            throw TransportError.inField(Pdu.LENGTH_AT, "the PDU ends before its command's data");
         }
         if (dataBytes == 0) {
             deliver(Unpooled.EMPTY_BUFFER);
             return;
         }
         collector.expect(dataBytes);
-        int paddingBytes = header.getUnsignedByte(Pdu.DATA_OFFSET_AT) - header.writerIndex();
+        int paddingBytes = dataStart() - header.writerIndex();
         expect(
                 paddingBytes > 0 ? State.PADDING : State.DATA,
                 paddingBytes > 0 ? paddingBytes : dataBytes);
@@ -232,14 +234,13 @@ public final class PduReader {
         if (pduBytes < header.writerIndex()) {
             throw TransportError.inField(Pdu.LENGTH_AT, "the PDU is shorter than its header");
         }
-        boolean hasData = pduBytes > header.writerIndex();
-        if (has(Pdu.HAS_DATA_DIGEST) != (hasData && framing().dataDigest())) {
-            throw TransportError.inField(Pdu.FLAGS_AT, "the data digest is not as agreed");
-        }
-        if (!hasData) {
+        if (pduBytes == header.writerIndex()) {
             return 0;
         }
-        int start = header.getUnsignedByte(Pdu.DATA_OFFSET_AT);
+        if (has(Pdu.HAS_DATA_DIGEST) != framing().dataDigest()) {
+            throw TransportError.inField(Pdu.FLAGS_AT, "the data digest is not as agreed");
+        }
+        int start = dataStart();
         if (start < header.writerIndex() || start % 4 != 0) {
             throw TransportError.inField(Pdu.DATA_OFFSET_AT, "data cannot begin at " + start);
         }
@@ -253,6 +254,12 @@ public final class PduReader {
         return (int) bytes;
     }
 
+    /** Without an offset, the data follows the header. */
+    private int dataStart() {
+        int offset = header.getUnsignedByte(Pdu.DATA_OFFSET_AT);
+        return offset == 0 ? header.writerIndex() : offset;
+    }
+
     private DataHeader dataHeader(int dataBytes) throws TransportError {
         if (dataBytes == 0 || header.getIntLE(DataHeader.LENGTH_AT) != dataBytes) {
             throw TransportError.inField(DataHeader.LENGTH_AT, "the lengths of the PDU disagree");
@@ -261,8 +268,7 @@ public final class PduReader {
                 header.getUnsignedShortLE(DataHeader.COMMAND_AT),
                 header.getUnsignedShortLE(DataHeader.TAG_AT),
                 header.getUnsignedIntLE(DataHeader.OFFSET_AT),
-                dataBytes,
-                has(Pdu.LAST));
+                dataBytes);
     }
 
     private void deliverIfIntact(ByteBuf data) throws TransportError {

@@ -56,6 +56,8 @@ final class ReservationCommands {
                     : command.bringsData(oneKey ? 8 : 16);
         }
         long bytes = 4 * (Integer.toUnsignedLong(command.dword10) + 1);
+        // The host's buffer may be longer than what it asks for.
+        bytes = Math.max(bytes, command.lengthBytes);
         if (bytes > Pdu.MAX_TRANSFER_BYTES) {
             return Status.INVALID_FIELD;
         }
@@ -78,14 +80,17 @@ final class ReservationCommands {
             return volume.reservations().thenApply(now -> report(now, (int) command.lengthBytes));
         }
         ByteBuf keys = command.data();
+        long otherKey = command.opcode == RELEASE ? 0 : keys.getLongLE(8);
+        // As in SCSI, the new key 0 unregisters. The block layer of older Linux relies on that.
+        boolean unregisters = command.opcode == REGISTER && otherKey == 0;
         return volume.reserve(
                 new ReservationChange(
-                        action(command).orElseThrow(),
+                        unregisters ? Action.UNREGISTER : action(command).orElseThrow(),
                         hostId,
                         (command.dword10 & IGNORE_KEY) == 0
                                 ? Optional.of(keys.getLongLE(0))
                                 : Optional.empty(),
-                        command.opcode == RELEASE ? 0 : keys.getLongLE(8),
+                        otherKey,
                         at(TYPES, ((command.dword10 >> 8) & 0xff) - 1)));
     }
 

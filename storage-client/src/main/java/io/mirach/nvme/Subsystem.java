@@ -2,7 +2,6 @@ package io.mirach.nvme;
 
 import io.mirach.client.VolumeIo;
 import io.mirach.model.Attachment;
-import io.mirach.model.Epoch;
 import io.mirach.model.HostOrder;
 import io.mirach.model.PathState;
 import io.mirach.model.ReservationState;
@@ -60,7 +59,6 @@ public final class Subsystem {
     private final Cluster cluster;
     private volatile HostOrder order;
     private volatile long sizeBytes;
-    private volatile long preemptedEpoch;
     private @Nullable VolumeIo volume;
     // At most one for each pair of addresses. Only the active one can be bound.
     private final List<Controller> controllers = new CopyOnWriteArrayList<>();
@@ -136,14 +134,9 @@ public final class Subsystem {
         reservations = now.current();
     }
 
-    /** Aborts the writes that wait in the host's queues, once for each epoch. */
-    public void preempted(Epoch epoch) {
-        preemptedEpoch = epoch.value();
-    }
-
-    /** The last under which the host was preempted; 0 if none. */
-    long preemptedEpoch() {
-        return preemptedEpoch;
+    /** Another host has preempted this one. No change that was accepted until now may start. */
+    public synchronized void preempted() {
+        controllers.forEach(controller -> controller.abort(volume));
     }
 
     /** Does what is due by now. To be called a few times a second. */
@@ -207,7 +200,7 @@ public final class Subsystem {
 
     private synchronized void bind(long binding) {
         if (binding == bindings && active != null && volume != null) {
-            active.bindTo(volume.forRequester(active.requester));
+            active.bindTo(volume.forRequester(active.requester()));
         }
     }
 

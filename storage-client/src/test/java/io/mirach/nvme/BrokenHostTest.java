@@ -46,6 +46,30 @@ class BrokenHostTest {
         }
     }
 
+    /** The data that the PDU's length leaves out is a well-formed Write Zeroes. */
+    @ParameterizedTest
+    @CsvSource({"false, 0", "false, 512", "true, 0"})
+    void dataBehindAPduThatIsTooShortIsNeverTakenForACommand(boolean askedFor, int countedBytes) {
+        try (OneSubsystem target = new OneSubsystem()) {
+            SparseVolume volume = target.attach();
+            RawHost io = target.connect(false).io();
+            byte[] data =
+                    HostPdus.bytes(1024)
+                            .put(countedBytes, io.pdus.command(io(0x08, 2, 0, 4096), new byte[0]))
+                            .array();
+            byte[] pdu = io.pdus.command(io(0x01, 1, 0, 1024), data);
+            if (askedFor) {
+                io.send(io(0x01, 1, 0, 1024));
+                pdu = io.pdus.data(1, io.readyToTransfer(), 0, true, data);
+            }
+
+            io.send(HostPdus.bytes(pdu.length).put(pdu).putInt(4, pdu[2] + countedBytes).array());
+
+            assertThat(io.termination()).isOne();
+            assertThat(volume.calls()).isEmpty();
+        }
+    }
+
     @Test
     void aWrongDataDigestFailsItsCommandSoThatItIsRepeated() {
         try (OneSubsystem target = new OneSubsystem()) {
@@ -67,21 +91,13 @@ class BrokenHostTest {
 
     @ParameterizedTest(name = "{0}")
     @CsvSource({
-        "another tag,     5, 1,   0, 1024, true,  1",
-        "another command, 6, 0,   0, 1024, true,  1",
-        "a gap,           5, 0, 512,  512, true,  4",
-        "too much,        5, 0,   0, 2048, true,  4",
-        "an early end,    5, 0,   0,  512, true,  1",
-        "no end,          5, 0,   0, 1024, false, 1"
+        "another tag,     5, 1,   0, 1024, 1",
+        "another command, 6, 0,   0, 1024, 1",
+        "a gap,           5, 0, 512,  512, 4",
+        "too much,        5, 0,   0, 2048, 4"
     })
     void dataThatWasNotAskedForEndsTheConnection(
-            String what,
-            int id,
-            int tagPlus,
-            int offset,
-            int length,
-            boolean last,
-            int fatalStatus) {
+            String what, int id, int tagPlus, int offset, int length, int fatalStatus) {
         try (OneSubsystem target = new OneSubsystem()) {
             SparseVolume volume = target.attach();
             RawHost io = target.connect(false).io();
@@ -89,7 +105,7 @@ class BrokenHostTest {
 
             io.send(
                     io.pdus.data(
-                            id, io.readyToTransfer() + tagPlus, offset, last, filled(length, 1)));
+                            id, io.readyToTransfer() + tagPlus, offset, true, filled(length, 1)));
 
             assertThat(io.termination()).isEqualTo(fatalStatus);
             assertThat(volume.calls()).isEmpty();

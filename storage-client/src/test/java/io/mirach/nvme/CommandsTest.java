@@ -53,6 +53,24 @@ class CommandsTest {
         assertThat(io.call(io(0x02, 4, 9, MIB)).data()).isEqualTo(large);
     }
 
+    /** The targets of Linux and SPDK do not look at these fields. */
+    @Test
+    void lengthsCountWhereFlagsAndOffsetsAreMissingOrSuperfluous() {
+        RawHost io = target.connect(false).io();
+        io.send(io(0x01, 1, 0, 1024));
+        int tag = io.readyToTransfer();
+        io.send(io.pdus.data(1, tag, 0, true, filled(512, 7)));
+        byte[] withoutOffset = io.pdus.data(1, tag, 512, false, filled(512, 7));
+        withoutOffset[3] = 0;
+        io.send(withoutOffset);
+        assertThat(io.answer().status()).isZero();
+
+        byte[] withDigestFlag = io.pdus.command(io(0x02, 2, 0, 1024), new byte[0]);
+        withDigestFlag[1] |= 2;
+        io.send(withDigestFlag);
+        assertThat(io.answer().data()).isEqualTo(filled(1024, 7));
+    }
+
     @Test
     void discardsAndZeroesFreeBlocks() {
         RawHost io = target.connect(false).io();
@@ -83,7 +101,7 @@ class CommandsTest {
         assertThat(io.call(io(0x02, 1, 0, 512).putInt(4, 2)).status())
                 .isEqualTo(0x0b | DO_NOT_RETRY);
         assertThat(io.call(io(0x05, 1, 0, 512)).status()).isEqualTo(0x01 | DO_NOT_RETRY);
-        io.send(io.pdus.command(io(0x01, 1, 0, 1024), filled(512, 1)));
+        io.send(io.pdus.command(io(0x01, 1, 0, 512), filled(1024, 1)));
         assertThat(io.answer().status()).isEqualTo(0x0f | DO_NOT_RETRY);
 
         assertThat(volume.calls()).isEmpty();

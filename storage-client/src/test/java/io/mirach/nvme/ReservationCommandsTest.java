@@ -5,7 +5,6 @@ import static io.mirach.nvme.RawHost.DO_NOT_RETRY;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.Attachment;
-import io.mirach.model.Epoch;
 import io.mirach.model.ReservationState;
 import io.mirach.model.Reservations;
 import io.mirach.model.Reservations.Registrant;
@@ -108,20 +107,85 @@ class ReservationCommandsTest {
         }
     }
 
+    private static void send(RawHost io, int opcode, int dword10, long key, long otherKey) {
+        byte[] keys = HostPdus.bytes(16).putLong(key).putLong(otherKey).array();
+        io.send(io.pdus.command(entry(opcode, 1, 1, 16, dword10), keys));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "0x0d, 2, 0, UNREGISTER",
+        "0x0d, 8, 0, UNREGISTER",
+        "0x0d, 2, 9, REPLACE",
+        "0x11, 0x501, 0, PREEMPT"
+    })
+    void theNewKeyZeroUnregisters(int opcode, int dword10, long otherKey, String action)
+            throws InterruptedException {
+        try (OneSubsystem target = target(Attachment.Mode.SHARED)) {
+            CutOffVolume volume = new CutOffVolume(target);
+            RawHost io = target.connect(false).io();
+
+            send(io, opcode, dword10, 1, otherKey);
+            volume.next().run();
+
+            assertThat(io.answer().status()).isZero();
+            assertThat(volume.served).containsExactly(action);
+        }
+    }
+
     @Test
-    void aWriteThatWaitedThroughAPreemptNeverStarts() {
+    void aReportFillsABufferThatIsLongerThanWhatIsAskedFor() throws InterruptedException {
+        try (OneSubsystem target = target(Attachment.Mode.SHARED)) {
+            CutOffVolume volume = new CutOffVolume(target);
+            RawHost io = target.connect(false).io();
+
+            io.send(entry(0x0e, 1, 1, 4096, 15, 1));
+            volume.next().run();
+
+            assertThat(io.answer().data()).hasSize(4096);
+        }
+    }
+
+    /** A write and a Register. */
+    @ParameterizedTest
+    @CsvSource({"0x01, 512", "0x0d, 16"})
+    void aChangeThatWaitedForItsDataThroughAPreemptNeverStarts(int opcode, int bytes) {
         try (OneSubsystem target = target(Attachment.Mode.SHARED)) {
             target.attach();
             RawHost io = target.connect(false).io();
-            io.send(HostPdus.io(0x01, 1, 0, 4096));
+            io.send(entry(opcode, 1, 1, bytes));
             int tag = io.readyToTransfer();
 
-            target.subsystem.preempted(new Epoch(1));
-            io.send(io.pdus.data(1, tag, 0, true, OneSubsystem.filled(4096, 1)));
+            target.subsystem.preempted();
+            io.send(io.pdus.data(1, tag, 0, true, OneSubsystem.filled(bytes, 1)));
 
             assertThat(io.answer().status()).isEqualTo(0x83 | DO_NOT_RETRY);
             io.sendWrite(2, 0, OneSubsystem.filled(512, 1));
             assertThat(io.answer().status()).isZero();
+        }
+    }
+
+    @Test
+    void aPreemptAbortsTheChangesThatWaitForTheClusterButNoReadAndNothingLater()
+            throws InterruptedException {
+        try (OneSubsystem target = target(Attachment.Mode.SHARED)) {
+            CutOffVolume volume = new CutOffVolume(target);
+            RawHost io = target.connect(false).io();
+            send(io, 0x0d, 0, 0, 1);
+            io.sendWrite(2, 0, OneSubsystem.filled(512, 1));
+            io.send(HostPdus.io(0x02, 3, 0, 512));
+            List<Runnable> accepted = List.of(volume.next(), volume.next(), volume.next());
+
+            target.subsystem.preempted();
+            accepted.forEach(Runnable::run);
+            volume.next().run();
+
+            assertThat(Stream.generate(() -> io.answer().status()).limit(3))
+                    .containsExactly(0x83 | DO_NOT_RETRY, 0x83 | DO_NOT_RETRY, 0);
+            send(io, 0x0d, 0, 0, 1);
+            volume.next().run();
+            assertThat(io.answer().status()).isZero();
+            assertThat(volume.served).containsExactly("read", "REGISTER");
         }
     }
 }

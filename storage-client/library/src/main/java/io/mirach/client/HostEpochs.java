@@ -228,10 +228,12 @@ final class HostEpochs {
         ReservationState state = access.reservationState();
         Access ofHost = state.current().accessOf(old.attachment);
         old.admitted = state.admitted(old.attachment);
-        if (ofHost != Access.WRITE || state.isPreempted(old.attachment.epoch())) {
+        boolean preempted = state.isPreempted(old.attachment.epoch());
+        if (ofHost != Access.WRITE || preempted) {
             old.excluded = true;
         }
-        if (old.admitted == ofHost && !old.session.closed().isDone()) {
+        // An epoch's mark shows only one preempt, so the host registers again under the next.
+        if (old.admitted == ofHost && !preempted && !old.session.closed().isDone()) {
             return CompletableFuture.completedFuture(state);
         }
         replacing = true;
@@ -287,7 +289,7 @@ final class HostEpochs {
             Throwable failure, ReservationChange change, Requester requester) {
         return switch (FutureFailure.named(failure).code()) {
             case STALE_REVISION -> attempt(change, requester);
-            case UNSUPPORTED_VERSION -> CompletableFuture.failedFuture(failure);
+            case UNSUPPORTED_VERSION, INVALID_ARGUMENT -> CompletableFuture.failedFuture(failure);
             // The change may still be logged, until another epoch replaces this one.
             default -> end(failure);
         };

@@ -3,6 +3,7 @@ package io.mirach.model;
 import io.mirach.model.Reservations.Access;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -38,6 +39,26 @@ public record ReservationState(
 
     public boolean isPreempted(Epoch epoch) {
         return markOf(epoch).filter(Mark::preempted).isPresent();
+    }
+
+    /** Whether another host has preempted this one between two records, however far apart. */
+    public static boolean showsPreempt(String host, VolumeAccess earlier, VolumeAccess later) {
+        ReservationState before = earlier.reservationState();
+        ReservationState now = later.reservationState();
+        if (now.version <= before.version) {
+            return false;
+        }
+        Optional<Epoch> was = earlier.heldFor(host).map(Attachment::epoch);
+        Optional<Epoch> is = later.heldFor(host).map(Attachment::epoch);
+        if (Stream.concat(was.stream(), is.stream())
+                .anyMatch(epoch -> now.isPreempted(epoch) && !before.isPreempted(epoch))) {
+            return true;
+        }
+        // A replaced epoch's mark goes with the next change. A lost key then counts as a preempt.
+        return was.flatMap(now::markOf).isEmpty()
+                && before.current.registrant(host).isPresent()
+                && now.current.registrant(host).isEmpty()
+                && !now.changedBy.equals(host);
     }
 
     public long versionMadeBy(Epoch epoch) {

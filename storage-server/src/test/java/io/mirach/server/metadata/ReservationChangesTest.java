@@ -6,7 +6,9 @@ import static io.mirach.model.Attachment.Mode.SHARED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.Attachment;
+import io.mirach.model.ClusterLevel;
 import io.mirach.model.Export;
+import io.mirach.model.ReservationState;
 import io.mirach.model.Reservations;
 import io.mirach.model.Reservations.Access;
 import io.mirach.model.VolumeAccess;
@@ -155,6 +157,54 @@ class ReservationChangesTest {
                 .containsExactly(Access.WRITE, Access.READ, Access.WRITE);
         assertThat(access().held().filter(a -> access().reservationState().isPreempted(a.epoch())))
                 .containsExactly(held(2));
+    }
+
+    private boolean showsPreempt(VolumeAccess earlier) {
+        return ReservationState.showsPreempt("nqn.2", earlier, access());
+    }
+
+    @Test
+    void aGatewayThatSkipsMapsLearnsOfEachPreemptOnce() {
+        VolumeAccess registered = access();
+        succeed(command(1, Action.PREEMPT, 2));
+        assertThat(showsPreempt(registered)).isTrue();
+
+        VolumeAccess preempted = access();
+        succeed(command(3, Action.REGISTER, 3));
+        assertThat(showsPreempt(preempted)).isFalse();
+
+        takeOver(2);
+        succeed(command(3, Action.UNREGISTER, 0));
+        assertThat(showsPreempt(registered)).as("without the mark").isTrue();
+        assertThat(showsPreempt(preempted)).isFalse();
+
+        succeed(command(2, Action.REGISTER, 2));
+        succeed(command(1, Action.PREEMPT, 2));
+        assertThat(showsPreempt(preempted)).as("the second").isTrue();
+    }
+
+    @Test
+    void neitherAClearNorUnregisteringLooksLikeAPreempt() {
+        VolumeAccess registered = access();
+        succeed(command(1, Action.CLEAR, 0));
+        succeed(command(1, Action.REGISTER, 1));
+        assertThat(showsPreempt(registered)).isFalse();
+
+        succeed(command(2, Action.REGISTER, 2));
+        takeOver(2);
+        succeed(command(2, Action.UNREGISTER, 0));
+        assertThat(showsPreempt(registered)).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"5, INVALID_ARGUMENT, WRITE", "6, OK, READ"})
+    void aStoredKeyOfZeroCanBePreemptedFromLevelSix(int level, ErrorCode code, Access left) {
+        cluster.state = cluster.state.with(new ClusterLevel(level, level));
+        succeed(command(2, Action.REPLACE, 0));
+        succeed(command(1, Action.ACQUIRE, 0));
+
+        assertThat(outcome(command(1, Action.PREEMPT, 0))).isEqualTo(code);
+        assertThat(List.of(admitted(1), admitted(2))).containsExactly(Access.WRITE, left);
     }
 
     @Test

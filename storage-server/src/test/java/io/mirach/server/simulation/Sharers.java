@@ -6,7 +6,9 @@ import io.mirach.client.Requester;
 import io.mirach.client.VolumeIo;
 import io.mirach.model.Attachment;
 import io.mirach.model.Block;
+import io.mirach.model.ClusterImage;
 import io.mirach.model.Gateway;
+import io.mirach.model.ReservationState;
 import io.mirach.model.Reservations;
 import io.mirach.model.Reservations.Registrant;
 import io.mirach.model.Volume;
@@ -19,26 +21,54 @@ import io.mirach.protocol.scheduler.Scheduler;
 import io.mirach.server.admin.http.IfMatch;
 import io.mirach.server.admin.volume.NamedVolume;
 import io.mirach.server.metadata.NodeCommand;
+import io.mirach.server.simulation.world.SimulatedProcess;
 import io.mirach.server.simulation.world.World;
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Two hosts share a volume through two gateways' clients, and preempt each other under writes. */
 final class Sharers {
-    private record Host(Guest gateway, AttachedVolume disk, long key) {}
+    /**
+     * @param aborts what a gateway does for it
+     */
+    private record Host(Guest gateway, AttachedVolume disk, long key, Aborts aborts) {
+        /** For a change that the gateway accepts now. */
+        VolumeIo accepting() {
+            return disk.forRequester(aborts.requester);
+        }
+    }
+
+    /** As in a gateway, the map that shows a preempt cancels what was accepted until then. */
+    private static final class Aborts {
+        Requester requester = new Requester();
+        private VolumeAccess known;
+
+        void follow(String host, VolumeAccess now) {
+            if (known != null && ReservationState.showsPreempt(host, known, now)) {
+                requester.cancel();
+                requester = new Requester();
+            }
+            known = now;
+        }
+    }
 
     final List<Guest> gateways;
     private final SimulatedCluster cluster;
     private final World world;
     private final Model model;
     private final List<BlockHistory.Write> writesOfLoser = new ArrayList<>();
+    private final Map<Guest, Consumer<ClusterImage>> followers = new HashMap<>();
     private Volume volume;
     private boolean preempted;
     private boolean contending;
@@ -48,6 +78,10 @@ final class Sharers {
         this.world = cluster.world;
         this.model = cluster.model;
         this.gateways = List.of(new Guest(cluster, "h1"), new Guest(cluster, "h2"));
+        for (Guest gateway : gateways) {
+            followers.put(gateway, image -> {});
+            gateway.client.onImage(image -> followers.get(gateway).accept(image));
+        }
     }
 
     /** Uses a volume until something fails, or for a few preempts. */
@@ -83,10 +117,14 @@ final class Sharers {
         var order =
                 access.orderOf(nqn(gateway))
                         .orElseThrow(() -> new MirachException(ErrorCode.FENCED, "not mapped"));
+        Aborts aborts = new Aborts();
+        followers.put(
+                gateway, image -> aborts.follow(nqn(gateway), image.accessTo(order.volume())));
         return new Host(
                 gateway,
                 at(gateway, () -> gateway.client.takeOver(order, Optional.empty())),
-                model.tick());
+                model.tick(),
+                aborts);
     }
 
     private void contend(Host winner, Host loser) {
@@ -106,11 +144,12 @@ final class Sharers {
         write(loser, true);
         contending = true;
         CompletableFuture<Void> load = loser.gateway().process.start(() -> keepTrying(loser, type));
+        CompletableFuture<Void> late = CompletableFuture.completedFuture(null);
         try {
             world.pause(world.random().nextLong(200 * World.MS));
-            if (world.chance(0.6)) {
-                loser.gateway().process.freeze(world.random().nextLong(World.SECOND));
-            }
+            VolumeIo accepted = loser.accepting();
+            ReservationChange again = change(loser, Action.REGISTER, loser.key(), type);
+            late = whileLagging(loser, () -> at(loser.gateway(), () -> accepted.reserve(again)));
             reserve(winner, Action.PREEMPT, loser.key(), type);
             preempted = true;
             writesOfLoser.forEach(write -> write.fenced(model.tick()));
@@ -119,6 +158,7 @@ final class Sharers {
         } finally {
             contending = false;
             Scheduler.join(load);
+            Scheduler.join(late);
         }
         Reservations now = report(loser);
         world.check(
@@ -133,6 +173,9 @@ final class Sharers {
         read(type.admitsRegistrants() ? loser : winner);
         if (world.chance(0.5)) {
             reserve(winner, Action.RELEASE, 0, type);
+            if (world.chance(0.5)) {
+                preemptWithoutReservation(winner, loser, type);
+            }
             read(loser);
         }
         controller.cancel();
@@ -148,6 +191,33 @@ final class Sharers {
                                                         Unpooled.wrappedBuffer(
                                                                 Guest.filled(1, 1)))));
         world.check(code != ErrorCode.OK, () -> "a new epoch has revived a cancelled controller");
+    }
+
+    /** Starts a request of a host whose gateway may be frozen or cut off for a while. */
+    private CompletableFuture<Void> whileLagging(Host host, Runnable request) {
+        SimulatedProcess process = host.gateway().process;
+        long nanos = world.random().nextLong(2 * World.SECOND);
+        if (world.chance(0.4)) {
+            process.freeze(nanos);
+        } else if (world.chance(0.7)) {
+            cluster.nodes.forEach(
+                    node -> cluster.network.cut(process.name(), node.process().name(), nanos));
+        }
+        return process.start(() -> cluster.attempt("a request that may be late", request));
+    }
+
+    /** The loser's write may wait for a new epoch, which would be allowed to write. */
+    private void preemptWithoutReservation(Host winner, Host loser, Reservations.Type type) {
+        preempted = false;
+        writesOfLoser.clear();
+        CompletableFuture<Void> late = whileLagging(loser, accept(loser, true));
+        try {
+            reserve(winner, Action.PREEMPT, loser.key(), type);
+            writesOfLoser.forEach(write -> write.fenced(model.tick()));
+            read(winner);
+        } finally {
+            Scheduler.join(late);
+        }
     }
 
     private void keepTrying(Host loser, Reservations.Type type) {
@@ -172,15 +242,14 @@ final class Sharers {
         return gateway.process.call(() -> Scheduler.join(request.get()));
     }
 
+    private static ReservationChange change(
+            Host host, Action action, long otherKey, Reservations.Type type) {
+        return new ReservationChange(
+                action, new UUID(0, 1), Optional.of(host.key()), otherKey, Optional.of(type));
+    }
+
     private void reserve(Host host, Action action, long otherKey, Reservations.Type type) {
-        ReservationChange change =
-                new ReservationChange(
-                        action,
-                        new UUID(0, 1),
-                        Optional.of(host.key()),
-                        otherKey,
-                        Optional.of(type));
-        at(host.gateway(), () -> host.disk().reserve(change));
+        at(host.gateway(), () -> host.accepting().reserve(change(host, action, otherKey, type)));
     }
 
     private static Reservations report(Host host) {
@@ -188,6 +257,12 @@ final class Sharers {
     }
 
     private void write(Host host, boolean loses) {
+        accept(host, loses).run();
+    }
+
+    /** Returns the rest of the write. */
+    private Runnable accept(Host host, boolean loses) {
+        VolumeIo accepted = host.accepting();
         long value = model.tick();
         int block = Model.PAIRS.get(0) + world.random().nextInt(2);
         // The model knows no write that begins after the preempt, so no read may find one.
@@ -196,14 +271,11 @@ final class Sharers {
                         ? Optional.empty()
                         : Optional.of(model.of(volume).write(host.disk().epoch(), block, value));
         known.filter(any -> loses).ifPresent(writesOfLoser::add);
-        at(
-                host.gateway(),
-                () ->
-                        host.disk()
-                                .write(
-                                        (long) block * Block.BYTES,
-                                        Unpooled.wrappedBuffer(Guest.filled(value, 1))));
-        known.ifPresent(write -> write.acknowledged(model.tick()));
+        ByteBuf data = Unpooled.wrappedBuffer(Guest.filled(value, 1));
+        return () -> {
+            at(host.gateway(), () -> accepted.write((long) block * Block.BYTES, data));
+            known.ifPresent(write -> write.acknowledged(model.tick()));
+        };
     }
 
     private void read(Host host) {

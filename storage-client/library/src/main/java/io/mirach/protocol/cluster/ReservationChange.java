@@ -111,10 +111,23 @@ public record ReservationChange(
                             .toList();
             return reserved(before.generation() + 1, left, host, wanted);
         }
-        if (otherKey == 0 && before.type().isPresent()) {
+        if (namesKeyZero(before) && before.registrants().stream().noneMatch(named)) {
             throw invalid("the key to preempt is 0");
         }
         return without(before, named);
+    }
+
+    /**
+     * Whether it preempts the key 0 under a reservation whose one holder has another key. NVMe
+     * forbids that, but gateways of level 5 let hosts register with 0.
+     */
+    public boolean namesKeyZero(Reservations before) {
+        return action == Action.PREEMPT
+                && otherKey == 0
+                && before.holder()
+                        .flatMap(before::registrant)
+                        .filter(h -> h.key() != 0)
+                        .isPresent();
     }
 
     private static Reservations reserved(
