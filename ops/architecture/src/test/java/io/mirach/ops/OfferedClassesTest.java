@@ -15,15 +15,24 @@ import japicmp.cmp.JarArchiveComparatorOptions;
 import japicmp.model.JApiClass;
 import japicmp.model.JApiCompatibility;
 import java.io.IOException;
+import java.net.URISyntaxException;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.jar.JarFile;
 import java.util.spi.ToolProvider;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,12 +40,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Programs that were compiled against the Java client of a release link to this one. Offered are
- * the public classes of two packages, and all types that their public members name.
+ * the public classes of two packages, and all types that their public members name. From 63907989
+ * on, offered records also keep their components, which record patterns list.
  */
 @Tag("slow")
 class OfferedClassesTest {
     private static final Set<String> PACKAGES = Set.of("io.mirach.client", "io.mirach.admin");
-    private static final String SOURCES = "storage-client/src/main/java";
+
+    // They have no library module, and their records have changed since.
+    private static final Set<String> BEFORE_LIBRARY = Set.of("1b2df19", "40e3af86", "d098770d");
 
     // The changelog tells of it.
     private static final Map<String, List<String>> KNOWN =
@@ -45,27 +57,36 @@ class OfferedClassesTest {
                     List.of(
                             "io.mirach.admin.CreateVolumeRequest.extentBytes: METHOD_RETURN_TYPE_CHANGED"));
 
+    private static Path present;
+
     @TempDir Path folder;
 
-    @ParameterizedTest
-    @ValueSource(strings = {"1b2df19", "40e3af86", "d098770d"})
-    void allThatAReleaseOfferedIsStillThere(String release) throws Exception {
-        Path released = compile(release);
-        Path present =
+    @BeforeAll
+    static void findThePresentJar(@TempDir Path shared) throws URISyntaxException {
+        Path classes =
                 Path.of(
                         MirachClient.class
                                 .getProtectionDomain()
                                 .getCodeSource()
                                 .getLocation()
                                 .toURI());
-        Set<String> offered = new HashSet<>();
-        new ClassFileImporter()
-                .importPath(released).stream()
-                        .filter(
-                                type ->
-                                        PACKAGES.contains(type.getPackageName())
-                                                || type.isEquivalentTo(Pem.class))
-                        .forEach(type -> offer(type, offered));
+        present = Files.isRegularFile(classes) ? classes : pack(classes, shared);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"1b2df19", "40e3af86", "d098770d", "63907989"})
+    void allThatAReleaseOfferedIsStillThere(String release) throws Exception {
+        Path released = jarOf(release);
+        Set<String> offered = new TreeSet<>();
+        try (JarFile jar = new JarFile(released.toFile())) {
+            new ClassFileImporter()
+                    .importJar(jar).stream()
+                            .filter(
+                                    type ->
+                                            PACKAGES.contains(type.getPackageName())
+                                                    || type.isEquivalentTo(Pem.class))
+                            .forEach(type -> offer(type, offered));
+        }
         assertThat(offered).contains("io.mirach.client.VolumeIo", "io.mirach.model.Volume");
 
         JarArchiveComparatorOptions options = new JarArchiveComparatorOptions();
@@ -74,7 +95,9 @@ class OfferedClassesTest {
         List<String> breaks = new ArrayList<>();
         for (JApiClass type :
                 new JarArchiveComparator(options)
-                        .compare(pack(released, release), pack(present, "present"))) {
+                        .compare(
+                                new JApiCmpArchive(released.toFile(), release),
+                                new JApiCmpArchive(present.toFile(), "present"))) {
             String name = type.getFullyQualifiedName();
             if (offered.contains(name)) {
                 note(name, type, breaks);
@@ -86,6 +109,52 @@ class OfferedClassesTest {
             }
         }
         assertThat(breaks).isEqualTo(KNOWN.getOrDefault(release, List.of()));
+        if (!BEFORE_LIBRARY.contains(release)) {
+            assertThat(changedRecords(released, offered))
+                    .as("put new data into `options`, beside the record, or into a new type")
+                    .isEmpty();
+        }
+    }
+
+    private static List<String> changedRecords(Path released, Set<String> offered)
+            throws IOException, ClassNotFoundException {
+        ClassLoader tests = OfferedClassesTest.class.getClassLoader();
+        ClassLoader dependencies =
+                new ClassLoader(tests) {
+                    @Override
+                    protected Class<?> loadClass(String name, boolean resolve)
+                            throws ClassNotFoundException {
+                        if (name.startsWith("io.mirach.")) {
+                            throw new ClassNotFoundException(name);
+                        }
+                        return super.loadClass(name, resolve);
+                    }
+                };
+        List<String> changed = new ArrayList<>();
+        try (URLClassLoader loader =
+                new URLClassLoader(new URL[] {released.toUri().toURL()}, dependencies)) {
+            for (String name : offered) {
+                Optional<String> before = components(loader.loadClass(name));
+                Optional<String> now = components(tests.loadClass(name));
+                if (before.isPresent() && !before.equals(now)) {
+                    changed.add(name + ": " + before.get() + " became " + now.orElse("a class"));
+                }
+            }
+        }
+        return changed;
+    }
+
+    private static Optional<String> components(Class<?> type) {
+        return Optional.ofNullable(type.getRecordComponents())
+                .map(
+                        all ->
+                                Stream.of(all)
+                                        .map(
+                                                each ->
+                                                        each.getGenericType().getTypeName()
+                                                                + " "
+                                                                + each.getName())
+                                        .collect(Collectors.joining(", ", "(", ")")));
     }
 
     private static void note(String name, JApiCompatibility part, List<String> breaks) {
@@ -114,9 +183,34 @@ class OfferedClassesTest {
                 && type.getEnclosingClass().map(OfferedClassesTest::isPublic).orElse(true);
     }
 
+    /** Compiled once, and then kept in the cache that the scripts under {@code ops} use. */
+    private Path jarOf(String release) throws IOException, InterruptedException {
+        Path cache =
+                variable("MIRACH_CACHE")
+                        .or(() -> variable("XDG_CACHE_HOME").map(all -> all.resolve("mirach")))
+                        .orElse(Path.of(System.getProperty("user.home"), ".cache", "mirach"))
+                        .resolve("offered");
+        Path jar = cache.resolve("%s-%08x.jar".formatted(release, PACKAGES.hashCode()));
+        if (!Files.exists(jar)) {
+            byte[] packed = Files.readAllBytes(pack(compile(release), folder));
+            Path draft = Files.createTempFile(Files.createDirectories(cache), release, ".new");
+            Files.write(draft, packed, StandardOpenOption.SYNC);
+            Files.move(draft, jar, StandardCopyOption.ATOMIC_MOVE);
+        }
+        return jar;
+    }
+
+    private static Optional<Path> variable(String name) {
+        return Optional.ofNullable(System.getenv(name))
+                .filter(value -> !value.isEmpty())
+                .map(Path::of);
+    }
+
     /** The offered packages, and what they need, from this repository's history. */
     private Path compile(String release) throws IOException, InterruptedException {
-        Path sources = folder.resolve(SOURCES);
+        String module =
+                BEFORE_LIBRARY.contains(release) ? "storage-client" : "storage-client/library";
+        Path sources = folder.resolve(module + "/src/main/java");
         assumeTrue(
                 shell("git cat-file -e $1", release),
                 "needs git, and commit " + release + " in this checkout's history");
@@ -124,7 +218,7 @@ class OfferedClassesTest {
                         shell(
                                 "git -C ../.. archive $1 $2 | tar -x -C \"$3\"",
                                 release,
-                                SOURCES,
+                                folder.relativize(sources).toString(),
                                 folder.toString()))
                 .isTrue();
         Path classes = folder.resolve("classes");
@@ -141,13 +235,10 @@ class OfferedClassesTest {
         return classes;
     }
 
-    private JApiCmpArchive pack(Path classes, String name) {
-        if (Files.isRegularFile(classes)) {
-            return new JApiCmpArchive(classes.toFile(), name);
-        }
-        Path jar = folder.resolve(name + ".jar");
+    private static Path pack(Path classes, Path into) {
+        Path jar = into.resolve("classes.jar");
         tool("jar", "c0f", jar.toString(), "-C", classes.toString(), ".");
-        return new JApiCmpArchive(jar.toFile(), name);
+        return jar;
     }
 
     private static void tool(String name, String... arguments) {
