@@ -3,10 +3,17 @@ package io.mirach.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.mirach.admin.AdminClient;
+import io.mirach.admin.HostOrderView;
 import io.mirach.admin.PgView;
+import io.mirach.admin.ReservationsView;
+import io.mirach.admin.ReservationsView.RegistrantView;
+import io.mirach.admin.VolumeView;
 import io.mirach.cli.CliClock;
 import io.mirach.cli.CliContext;
 import io.mirach.cli.MirachCli;
+import io.mirach.model.Reservations;
+import io.mirach.model.VolumeOption;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
@@ -14,23 +21,30 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Opens what a release has stored. {@code ops/stored-sample} makes a sample; it never changes. */
 class ReleasedDataIT {
+    private static final String HOSTS = "nqn.2026-01.com.example:";
+
     @TempDir Path folder;
     private String endpoints;
 
     @ParameterizedTest
-    @ValueSource(strings = "d098770d")
-    void dataDirsExportFilesAndBackupsGiveWhatWasWritten(String release) throws Exception {
+    @CsvSource({"d098770d, 4", "63907989, 5"})
+    void dataDirsExportFilesAndBackupsGiveWhatWasWritten(String release, int level)
+            throws Exception {
         String sample = "src/test/resources/released/" + release + ".tar.gz";
         assertThat(new ProcessBuilder("tar", "-xzf", sample, "-C", path("")).start().waitFor())
                 .isZero();
+        Instant end = endOfSample();
         try (InProcessCluster cluster = new InProcessCluster(folder, 3)) {
             cluster.renumber();
             cluster.startAll();
@@ -48,6 +62,9 @@ class ReleasedDataIT {
             for (String volume : List.of("db", "db@first", "db@second", "clone")) {
                 mirach("volume", "export", volume, path("read.raw"));
                 assertRead(volume);
+            }
+            if (level >= 5) {
+                assertWhatLevelFiveAdded(cluster.admin(), end);
             }
             mirach("pg", "verify", "all");
 
@@ -70,6 +87,36 @@ class ReleasedDataIT {
         assertRead("db@second");
     }
 
+    private void assertWhatLevelFiveAdded(AdminClient admin, Instant end) throws IOException {
+        mirach("volume", "export", "twin", path("read.raw"));
+        assertRead("twin");
+
+        VolumeView shared = admin.volume("shared");
+        assertThat(shared.options().get(VolumeOption.STRICT_READS)).isTrue();
+        // The second registration is only in the log.
+        assertThat(shared.reservations())
+                .contains(
+                        new ReservationsView(
+                                Optional.of(Reservations.Type.WRITE_EXCLUSIVE_ALL_REGISTRANTS),
+                                List.of(
+                                        new RegistrantView(HOSTS + "a", "0xa", true),
+                                        new RegistrantView(HOSTS + "b", "0xb", true))));
+        assertThat(shared.hosts())
+                .filteredOn(HostOrderView::authenticated)
+                .extracting(HostOrderView::host)
+                .containsExactly(HOSTS + "secret");
+        assertThat(mirach("backup", "policy", "ls")).contains("tag backup=gold", "every 1d for 7d");
+        assertThat(mirach("events", "--until", end.toString())).contains("NODE_RESTARTED");
+    }
+
+    /** Events after this time are the test's own. Tar keeps whole seconds. */
+    private Instant endOfSample() throws IOException {
+        try (Stream<Path> files = Files.walk(folder).filter(Files::isRegularFile)) {
+            long lastMs = files.mapToLong(file -> file.toFile().lastModified()).max().orElseThrow();
+            return Instant.ofEpochMilli(lastMs).plusSeconds(1);
+        }
+    }
+
     private void assertRead(String image) throws IOException {
         Path read = folder.resolve("read.raw");
         assertThat(Files.mismatch(read, folder.resolve("images/" + image))).as(image).isEqualTo(-1);
@@ -80,7 +127,7 @@ class ReleasedDataIT {
         return folder.resolve(name).toString();
     }
 
-    private void mirach(String... arguments) {
+    private String mirach(String... arguments) {
         StringWriter said = new StringWriter();
         CliContext context =
                 new CliContext(
@@ -95,5 +142,6 @@ class ReleasedDataIT {
                         .setErr(new PrintWriter(said))
                         .execute(arguments);
         assertThat(exitCode).as("%s: %s", List.of(arguments), said).isZero();
+        return said.toString();
     }
 }

@@ -26,6 +26,8 @@ import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Holds the writer, the reader and the reader in Python to format 1. The sample never changes. */
 class BackupFormatTest {
@@ -85,6 +87,28 @@ class BackupFormatTest {
     void pythonRestoresTheSample() throws IOException, InterruptedException {
         assertThat(python(SAMPLE, SAMPLE, 0)).isEqualTo("restored backup 2 of volume disk\n");
         assertThat(Sha256.of(Files.readAllBytes(image()))).isEqualTo(sha256OfSample());
+    }
+
+    /** {@code ReleasedDataIT} restores the same backups with the product. */
+    @ParameterizedTest
+    @ValueSource(strings = {"d098770d", "63907989"})
+    void pythonRestoresWhatAReleaseWrote(String release) throws IOException, InterruptedException {
+        String sample = "../storage-server/src/test/resources/released/" + release + ".tar.gz";
+        String written = "images/db@second";
+        Process tar =
+                new ProcessBuilder(
+                                "tar",
+                                "-xzf",
+                                sample,
+                                "-C",
+                                folder.toString(),
+                                "store",
+                                "keys",
+                                written)
+                        .start();
+        assertThat(tar.waitFor()).isZero();
+        assertThat(python(folder, folder, 0)).isEqualTo("restored backup 2 of volume db\n");
+        assertThat(Files.mismatch(image(), folder.resolve(written))).isEqualTo(-1);
     }
 
     @Test
