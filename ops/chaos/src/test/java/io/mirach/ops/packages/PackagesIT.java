@@ -154,6 +154,14 @@ class PackagesIT {
     }
 
     @Test
+    void theGatewayHasTheRulesThatLibvirtsAppArmorProfileIncludes() {
+        assertThat(
+                        PACKAGES.get("mirach-gateway")
+                                .resolve("etc/apparmor.d/abstractions/libvirt-qemu.d/mirach"))
+                .hasSameTextualContentAs(opt().resolve("conf/libvirt-qemu.apparmor"));
+    }
+
+    @Test
     void theConfigurationIsTheAdministrators() throws IOException {
         for (String service : List.of("node", "gateway")) {
             Path folder = PACKAGES.get("mirach-" + service);
