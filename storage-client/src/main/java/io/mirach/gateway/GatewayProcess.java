@@ -331,7 +331,7 @@ final class GatewayProcess implements AutoCloseable {
         closed.await();
     }
 
-    /** Whether, once closed, every request was answered and every volume given back in time. */
+    /** Whether, once closed, every connection had ended and every volume given back in time. */
     boolean closedCleanly() {
         return clean;
     }

@@ -103,7 +103,20 @@ final class IoThrottle {
             if (open || useTurn(bytes)) {
                 go.run();
             } else {
-                queue(bytes, go);
+                queue(lane.waiting, bytes, go);
+            }
+        }
+
+        /**
+         * As {@link #pass}, for a later step of a request that carries no bytes. Such steps
+         * alternate with the requests that wait: a long trim that queued again for each would time
+         * out in the guest.
+         */
+        void passAgain(Runnable go) {
+            if (open) {
+                go.run();
+            } else {
+                queue(lane.continuing, 0, go);
             }
         }
 
@@ -114,7 +127,7 @@ final class IoThrottle {
             }
             synchronized (IoThrottle.this) {
                 long now = nanoClock.getAsLong();
-                if (!lane.waiting.isEmpty() || lane.delayNanos(now) > 0) {
+                if (!lane.isEmpty() || lane.delayNanos(now) > 0) {
                     return false;
                 }
                 lane.charge(bytes, now);
@@ -127,6 +140,7 @@ final class IoThrottle {
         public CompletableFuture<Void> take(long bytes) {
             CompletableFuture<Void> turn = new CompletableFuture<>();
             queue(
+                    lane.waiting,
                     bytes,
                     () -> {
                         keepTurn(bytes);
@@ -150,13 +164,13 @@ final class IoThrottle {
             }
         }
 
-        private void queue(long bytes, Runnable go) {
+        private void queue(Queue<Waiting> queue, long bytes, Runnable go) {
             List<Runnable> ready = new ArrayList<>();
             synchronized (IoThrottle.this) {
                 if (requester.isCancelled()) {
                     ready.add(go);
                 } else {
-                    lane.waiting.add(new Waiting(this, bytes, go));
+                    queue.add(new Waiting(this, bytes, go));
                     lane.letGo(ready);
                 }
             }
@@ -164,10 +178,12 @@ final class IoThrottle {
         }
 
         private void withdraw() {
-            List<Waiting> own;
+            List<Waiting> own = new ArrayList<>();
             synchronized (IoThrottle.this) {
-                own = lane.waiting.stream().filter(each -> each.from() == this).toList();
-                lane.waiting.removeIf(each -> each.from() == this);
+                for (Queue<Waiting> queue : List.of(lane.waiting, lane.continuing)) {
+                    queue.stream().filter(each -> each.from() == this).forEach(own::add);
+                    queue.removeIf(each -> each.from() == this);
+                }
             }
             own.forEach(each -> each.go().run());
         }
@@ -178,8 +194,10 @@ final class IoThrottle {
     /** Guarded by the throttle. */
     private final class Lane {
         private final Queue<Waiting> waiting = new ArrayDeque<>();
+        private final Queue<Waiting> continuing = new ArrayDeque<>();
         private final Bucket requests = new Bucket();
         private final Bucket bytes = new Bucket();
+        private boolean continuedLast;
         private boolean timed;
         private long timedForNanos;
 
@@ -187,6 +205,10 @@ final class IoThrottle {
             long now = nanoClock.getAsLong();
             requests.limit(requestsPerSecond, burstMs * NANOS_PER_MS, now);
             bytes.limit(bytesPerSecond, burstMs * NANOS_PER_MS, now);
+        }
+
+        boolean isEmpty() {
+            return waiting.isEmpty() && continuing.isEmpty();
         }
 
         long delayNanos(long now) {
@@ -200,13 +222,14 @@ final class IoThrottle {
 
         void letGo(List<Runnable> ready) {
             long now = nanoClock.getAsLong();
-            while (!waiting.isEmpty()) {
+            while (!isEmpty()) {
                 long delayNanos = delayNanos(now);
                 if (delayNanos > 0) {
                     await(now + delayNanos, now);
                     return;
                 }
-                Waiting next = waiting.remove();
+                continuedLast = waiting.isEmpty() || (!continuedLast && !continuing.isEmpty());
+                Waiting next = (continuedLast ? continuing : waiting).remove();
                 charge(next.bytes(), now);
                 ready.add(next.go());
             }

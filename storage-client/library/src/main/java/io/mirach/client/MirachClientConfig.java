@@ -17,9 +17,9 @@ import java.util.function.Consumer;
  * @param ownerSecret proves that this is the same owner when it attaches again after a restart
  * @param connectTimeout until the first cluster map has arrived
  * @param attachTimeout until an attachment is admitted everywhere
- * @param requestTimeout of one read, write, zeroing, discard or flush; zero waits as long as it
- *     takes, as a disk would. A write given up this way may still take effect; until that is
- *     settled, writes that overlap it wait.
+ * @param requestTimeout of one read, write or flush, or one step of a zeroing or discard; zero
+ *     waits as long as it takes, as a disk would. A write given up this way may still take effect;
+ *     until that is settled, writes that overlap it wait.
  * @param maxBytesInFlight of one volume, on their way to or from nodes; what exceeds it waits its
  *     turn
  * @param maxBytesQueued of one volume's writes in all; more answer BACK_PRESSURED

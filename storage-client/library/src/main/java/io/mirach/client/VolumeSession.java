@@ -211,17 +211,23 @@ class VolumeSession implements VolumeIo {
         if (refusal.isPresent()) {
             return whole.endAtOnce(refusal, null);
         }
-        continueWith(first.get(), whole);
+        continueWith(first.get(), true, whole);
         return whole.result;
     }
 
-    private void continueWith(Optional<Zeroing.Step> next, Operation<Void> whole) {
+    private void continueWith(Optional<Zeroing.Step> next, boolean first, Operation<Void> whole) {
         if (next.isEmpty()) {
             whole.endAtOnce(Optional.empty(), null);
             return;
         }
         long dueNanos = Scheduler.nanoTime();
-        writeLimits.pass(next.get().chargedBytes(), () -> startStep(next.get(), dueNanos, whole));
+        Zeroing.Step step = next.get();
+        Runnable start = () -> startStep(step, dueNanos, whole);
+        if (first || step.chargedBytes() > 0) {
+            writeLimits.pass(step.chargedBytes(), start);
+        } else {
+            writeLimits.passAgain(start);
+        }
     }
 
     private void startStep(Zeroing.Step step, long dueNanos, Operation<Void> whole) {
@@ -230,7 +236,7 @@ class VolumeSession implements VolumeIo {
         operation.result.whenComplete(
                 (next, failure) -> {
                     if (failure == null) {
-                        continueWith(next, whole);
+                        continueWith(next, false, whole);
                     } else {
                         // A step that timed out is still on its way.
                         settled.thenRun(whole::settle);

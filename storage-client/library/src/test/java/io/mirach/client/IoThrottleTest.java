@@ -71,6 +71,25 @@ class IoThrottleTest {
     }
 
     @Test
+    void laterStepsAlternateWithWhatWaitsAndAreCharged() {
+        throttle.limit(limits(10, 0, 0, 10));
+        for (int i = 1; i <= 5; i++) {
+            read(i, 4096);
+        }
+        Requester requester = new Requester();
+        IoThrottle.Entrance steps = throttle.reads(requester);
+        for (int i = 0; i < 3; i++) {
+            steps.passAgain(() -> gone.add(new Gone(0, now)));
+        }
+        run(450 * MS);
+        assertThat(gone).extracting(Gone::number).containsExactly(1, 0, 2, 0, 3);
+        requester.cancel();
+        assertThat(gone).extracting(Gone::number).endsWith(3, 0);
+        run(SECOND);
+        assertThat(gone).extracting(Gone::number).endsWith(3, 0, 4, 5);
+    }
+
+    @Test
     void bytesCountWhateverTheSizeOfRequests() {
         throttle.limit(limits(0, 0, 10 << 20, 10));
         for (int i = 0; i < 20; i++) {
