@@ -6,9 +6,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * An ext4 image full of a Debian package's files goes into volumes and back, by the clients that
@@ -23,7 +28,7 @@ abstract class FileSystemImageCases {
 
     @BeforeAll
     static void start() {
-        RealClient.require("nbdinfo", "nbdcopy", "qemu-img", "mkfs.ext4", "e2fsck");
+        RealClient.require("nbdinfo", "nbdcopy", "qemu-img", "qemu-io", "mkfs.ext4", "e2fsck");
         image = work.resolve("fs.img");
         Path tree = work.resolve("tree");
         Command.of(
@@ -38,20 +43,29 @@ abstract class FileSystemImageCases {
         cluster = SharedCluster.get();
     }
 
-    @Test
-    void nbdinfoAndQemuImgDescribeTheVolume() {
-        assertThat(Command.of("nbdinfo", cluster.uri("demo")).run(LIMIT))
+    @ParameterizedTest
+    @EnumSource
+    void nbdinfoAndQemuImgDescribeTheVolume(Clients clients) {
+        assertThat(clients.command("nbdinfo", cluster.uri("demo")).run(LIMIT))
                 .contains("export-size: 10737418240")
                 .contains("can_multi_conn: true");
-        assertThat(Command.of("nbdinfo", "--list", cluster.tcpUri("")).run(LIMIT)).contains("demo");
-        assertThat(Command.of("qemu-img", "info", cluster.tcpUri("demo")).run(LIMIT))
+        assertThat(clients.command("nbdinfo", "--list", cluster.tcpUri("")).run(LIMIT))
+                .contains("demo");
+        assertThat(clients.command("qemu-img", "info", cluster.tcpUri("demo")).run(LIMIT))
                 .contains("10 GiB");
     }
 
-    @Test
-    void aVolumeNeverWrittenIsOneHole() {
-        cluster.mirach("volume", "create", "untouched", "--size", "64GiB");
-        assertThat(Command.of("nbdinfo", "--map", "--totals", cluster.uri("untouched")).run(LIMIT))
+    @ParameterizedTest
+    @EnumSource
+    void aVolumeNeverWrittenIsOneHole(Clients clients) {
+        cluster.mirach("volume", "create", clients.own("untouched"), "--size", "64GiB");
+        assertThat(
+                        clients.command(
+                                        "nbdinfo",
+                                        "--map",
+                                        "--totals",
+                                        cluster.uri(clients.own("untouched")))
+                                .run(LIMIT))
                 .contains("68719476736 100.0%   3 hole,zero");
     }
 
@@ -77,23 +91,30 @@ abstract class FileSystemImageCases {
         assertThat(result.output()).contains("error: " + code).doesNotContain("\tat ");
     }
 
-    @Test
-    void anImageOfAnotherFormatIsImportedAndExportedByQemuImg() {
-        Path qcow2 = work.resolve("fs.qcow2");
-        Command.of("qemu-img", "convert", "-O", "qcow2", image.toString(), qcow2.toString())
+    @ParameterizedTest
+    @EnumSource
+    void anImageOfAnotherFormatIsImportedAndExportedByQemuImg(Clients clients) {
+        Path qcow2 = work.resolve(clients.own("fs.qcow2"));
+        clients.command("qemu-img", "convert", "-O", "qcow2", image.toString(), qcow2.toString())
                 .run(LIMIT);
-        cluster.mirach("volume", "import", qcow2.toString(), "golden", "--size", "256MiB");
-        Path back = work.resolve("golden.qcow2");
-        cluster.mirach("volume", "export", "golden", back.toString());
+        String golden = clients.own("golden");
+        String path = clients.path();
+        cluster.command("volume", "import", qcow2.toString(), golden, "--size", "256MiB")
+                .env("PATH", path)
+                .run(LIMIT);
+        Path back = work.resolve(clients.own("golden.qcow2"));
+        cluster.command("volume", "export", golden, back.toString()).env("PATH", path).run(LIMIT);
         // The longer one is zero behind the end of the shorter.
-        assertThat(Command.of("qemu-img", "compare", image.toString(), back.toString()).run(LIMIT))
+        assertThat(
+                        clients.command("qemu-img", "compare", image.toString(), back.toString())
+                                .run(LIMIT))
                 .contains("Images are identical");
 
         Path disguised = work.resolve("disguised.img");
         Command.of("cp", qcow2.toString(), disguised.toString()).run(LIMIT);
         assertRefused("INVALID_ARGUMENT", "volume", "import", disguised.toString(), "disguised");
         Path overlay = work.resolve("overlay.qcow2");
-        Command.of(
+        clients.command(
                         "qemu-img",
                         "create",
                         "-q",
@@ -135,43 +156,81 @@ abstract class FileSystemImageCases {
         assertThat(cluster.mirach("volume", "ls")).doesNotContain("small").contains("streamed");
     }
 
-    @Test
-    void anImageCopiedInByNbdcopyComesBackEqualAndSparse() throws IOException {
+    @ParameterizedTest
+    @EnumSource
+    void anImageCopiedInByNbdcopyComesBackEqualAndSparse(Clients clients) throws IOException {
         String size = Long.toString(Files.size(image));
-        cluster.mirach("volume", "create", "copied", "--size", size);
-        Command.of("nbdcopy", image.toString(), cluster.uri("copied")).run(LIMIT);
+        cluster.mirach("volume", "create", clients.own("copied"), "--size", size);
+        clients.command("nbdcopy", image.toString(), cluster.uri(clients.own("copied"))).run(LIMIT);
 
-        Path back = work.resolve("copied.img");
-        Command.of("nbdcopy", cluster.uri("copied"), back.toString()).run(LIMIT);
+        Path back = work.resolve(clients.own("copied.img"));
+        clients.command("nbdcopy", cluster.uri(clients.own("copied")), back.toString()).run(LIMIT);
         assertThat(Files.mismatch(image, back)).isEqualTo(-1);
         Command.of("e2fsck", "-fn", back.toString()).run(LIMIT);
-        assertThat(Command.of("nbdinfo", "--map", cluster.tcpUri("copied")).run(LIMIT))
+        assertThat(
+                        clients.command("nbdinfo", "--map", cluster.tcpUri(clients.own("copied")))
+                                .run(LIMIT))
                 .contains("hole,zero")
                 .contains("data");
     }
 
-    @Test
-    void anImageConvertedInByQemuImgComesBackEqualAndItsHolesAreHoles() throws IOException {
+    @ParameterizedTest
+    @EnumSource
+    void anImageConvertedInByQemuImgComesBackEqualAndItsHolesAreHoles(Clients clients)
+            throws IOException {
         String size = Long.toString(Files.size(image));
-        cluster.mirach("volume", "create", "converted", "--size", size);
-        String uri = cluster.uri("converted");
-        Command.of("qemu-img", "convert", "-n", "-f", "raw", "-O", "raw", image.toString(), uri)
+        cluster.mirach("volume", "create", clients.own("converted"), "--size", size);
+        String uri = cluster.uri(clients.own("converted"));
+        clients.command(
+                        "qemu-img",
+                        "convert",
+                        "-n",
+                        "-f",
+                        "raw",
+                        "-O",
+                        "raw",
+                        image.toString(),
+                        uri)
                 .run(LIMIT);
 
-        Path back = work.resolve("converted.img");
-        Command.of("qemu-img", "convert", "-f", "raw", "-O", "raw", uri, back.toString())
+        Path back = work.resolve(clients.own("converted.img"));
+        clients.command("qemu-img", "convert", "-f", "raw", "-O", "raw", uri, back.toString())
                 .run(LIMIT);
         assertThat(Files.mismatch(image, back)).isEqualTo(-1);
-        assertThat(Command.of("qemu-img", "compare", "-f", "raw", image.toString(), uri).run(LIMIT))
+        assertThat(
+                        clients.command("qemu-img", "compare", "-f", "raw", image.toString(), uri)
+                                .run(LIMIT))
                 .contains("Images are identical");
         // What was never written takes no space: no more is allocated than the image has data.
         String du = Command.of("du", "--block-size=1", image.toString()).run(LIMIT);
         long stored = Long.parseLong(du.split("\\s+")[0]);
-        assertThat(allocatedBytes(uri)).isPositive().isLessThanOrEqualTo(stored);
+        assertThat(allocatedBytes(clients, uri)).isPositive().isLessThanOrEqualTo(stored);
     }
 
-    private static long allocatedBytes(String uri) {
-        return Command.of("nbdinfo", "--map", "--totals", uri)
+    @ParameterizedTest
+    @EnumSource
+    void longRangesAreZeroedAndDiscarded(Clients clients) {
+        String volume = clients.own("zeroed");
+        cluster.mirach("volume", "create", volume, "--size", "6GiB");
+        String uri = cluster.uri(volume);
+        // The newest QEMU sends each of these as one request. The first one stores its zeroes.
+        qemuIo(clients, uri, "write -P 1 0 1M", "write -P 1 40M 1M", "write -z 512 40M");
+        qemuIo(clients, uri, "read -P 1 0 512", "read -P 0 512 40M", "read -P 1 41943552 512");
+        assertThat(allocatedBytes(clients, uri)).isEqualTo(41 << 20);
+        qemuIo(clients, uri, "write -P 2 3G 1M", "write -P 2 5G 1M", "write -z -u 4k 2047M");
+        assertThat(allocatedBytes(clients, uri)).isEqualTo(4096 + (2 << 20));
+        qemuIo(clients, uri, "discard 2G 2047M", "read -P 0 3G 1M", "read -P 2 5G 1M");
+        assertThat(allocatedBytes(clients, uri)).isEqualTo(4096 + (1 << 20));
+    }
+
+    private static void qemuIo(Clients clients, String uri, String... commands) {
+        List<String> words = new ArrayList<>(List.of("qemu-io", "-f", "raw", "-d", "unmap", uri));
+        Stream.of(commands).forEach(command -> words.addAll(List.of("-c", command)));
+        assertThat(clients.command(words).run(LIMIT)).doesNotContain("failed");
+    }
+
+    private static long allocatedBytes(Clients clients, String uri) {
+        return clients.command("nbdinfo", "--map", "--totals", uri)
                 .run(LIMIT)
                 .lines()
                 .map(String::strip)

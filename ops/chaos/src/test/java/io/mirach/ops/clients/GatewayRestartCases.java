@@ -11,8 +11,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * QEMU's block layer, told to reconnect, sees a pause when its gateway is killed and comes back.
@@ -30,10 +31,17 @@ abstract class GatewayRestartCases {
         private final Process process;
         private final Writer commands;
 
-        QemuIo(Path folder, String options) throws IOException {
+        QemuIo(Clients clients, Path folder, String options) throws IOException {
             output = folder.resolve("qemu-io.out");
             process =
-                    new ProcessBuilder(List.of("qemu-io", "-t", "none", "--image-opts", options))
+                    new ProcessBuilder(
+                                    clients.words(
+                                            List.of(
+                                                    "qemu-io",
+                                                    "-t",
+                                                    "none",
+                                                    "--image-opts",
+                                                    options)))
                             .redirectErrorStream(true)
                             .redirectOutput(output.toFile())
                             .start();
@@ -76,15 +84,19 @@ abstract class GatewayRestartCases {
     }
 
     /** Also when the gateway hangs up, so that the client learns of another size. */
-    @Test
-    void requestsWaitForTheGatewayToComeBack() throws Exception {
+    @ParameterizedTest
+    @EnumSource
+    void requestsWaitForTheGatewayToComeBack(Clients clients) throws Exception {
         RealClient.require("qemu-io");
         DevCluster cluster = SharedCluster.get();
+        String volume = clients.own("restarted");
+        cluster.mirach("volume", "create", volume, "--size", "10GiB");
         String image =
                 "driver=nbd,server.type=unix,server.path="
                         + cluster.dir().resolve("nbd.sock")
-                        + ",export=demo,reconnect-delay=120";
-        try (QemuIo client = new QemuIo(folder, image)) {
+                        + ",reconnect-delay=120,export="
+                        + volume;
+        try (QemuIo client = new QemuIo(clients, folder, image)) {
             client.begin("write -P 0x11 0 64k");
             client.awaitDone(1);
             cluster.dev("gateway", "kill").run(SOON);
@@ -95,11 +107,17 @@ abstract class GatewayRestartCases {
             client.awaitDone(3);
             client.begin("read -P 0x22 64k 64k");
             client.awaitDone(4);
-            cluster.mirach("volume", "resize", "demo", "11GiB", "--reconnect");
+            cluster.mirach("volume", "resize", volume, "11GiB", "--reconnect");
             Path log = cluster.dir().resolve("gateway.log");
             Awaitility.await()
                     .atMost(SOON)
-                    .until(() -> Files.readString(log).contains("hanging up"));
+                    .until(
+                            () ->
+                                    Files.readString(log)
+                                            .matches(
+                                                    "(?s).*hanging up [^\\n]* on "
+                                                            + volume
+                                                            + ":.*"));
             client.begin("read -P 0x11 0 64k");
             client.awaitDone(5);
             client.runSilently("truncate 11G");

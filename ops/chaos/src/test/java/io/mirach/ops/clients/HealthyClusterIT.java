@@ -22,7 +22,6 @@ class HealthyClusterIT extends SharedCluster {
     @Order(4)
     class QemuGuest extends QemuGuestCases {}
 
-    /** Deletes the volume {@code demo}. */
     @Nested
     @Order(5)
     class SnapshotClients extends SnapshotClientsCases {}

@@ -24,6 +24,7 @@ abstract class LuksCases {
 
     @TempDir Path folder;
     private DevCluster cluster;
+    private Clients clients = Clients.INSTALLED;
 
     /** How QEMU opens a volume. */
     private enum Kind {
@@ -64,12 +65,11 @@ abstract class LuksCases {
                         "encryption        LUKS1, aes-xts-plain64, UUID "
                                 + uuid(Kind.LUKS, "vault"));
         snapshotsClonesAndBackupsOpenWithTheSameKey();
-        fill(Kind.QCOW2, "thin");
-        JsonNode thin = json(cluster.mirach("volume", "show", "thin", "-o", "json"));
-        assertThat(thin.get("name").asText()).isEqualTo("thin");
-        assertThat(thin.at("/encryption/luks/inQcow2").asBoolean()).isTrue();
-        assertThat(thin.at("/encryption/luks/uuid").asText()).isEqualTo(uuid(Kind.QCOW2, "thin"));
-        discardsInQcow2GiveSpaceBack();
+        for (Clients each : Clients.values()) {
+            clients = each;
+            io(Kind.LUKS, "vault", "read -P 2 29M 64k", write("secret", "0 1M"));
+            qcow2GivesSpaceBack(clients.own("thin"));
+        }
 
         searchEverywhere();
     }
@@ -120,10 +120,15 @@ abstract class LuksCases {
         io(Kind.LUKS, "vault", "write -P 2 29M 64k", "read -P 2 29M 64k", "read -P 1 0 64k");
     }
 
-    private void discardsInQcow2GiveSpaceBack() throws IOException {
-        long before = storedBytes("thin");
-        io(Kind.QCOW2, "thin", "discard 1M 3M");
-        assertThat(before - storedBytes("thin")).isEqualTo(3 << 20);
+    private void qcow2GivesSpaceBack(String volume) throws IOException {
+        fill(Kind.QCOW2, volume);
+        JsonNode thin = json(cluster.mirach("volume", "show", volume, "-o", "json"));
+        assertThat(thin.get("name").asText()).isEqualTo(volume);
+        assertThat(thin.at("/encryption/luks/inQcow2").asBoolean()).isTrue();
+        assertThat(thin.at("/encryption/luks/uuid").asText()).isEqualTo(uuid(Kind.QCOW2, volume));
+        long before = storedBytes(volume);
+        io(Kind.QCOW2, volume, "discard 1M 3M");
+        assertThat(before - storedBytes(volume)).isEqualTo(3 << 20);
     }
 
     private long storedBytes(String volume) throws IOException {
@@ -201,6 +206,6 @@ abstract class LuksCases {
         all.addAll(
                 words[0].equals("qemu-img") ? 2 : 1,
                 List.of("--object", "secret,id=key,file=" + folder.resolve("key")));
-        return Command.of(all).run(LIMIT);
+        return clients.command(all).run(LIMIT);
     }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -34,17 +35,24 @@ abstract class MajorityLostCases {
             cluster.mirach("attach", "impatient", "--gateway", "impatient-gateway");
             String waiting = cluster.uri("demo");
             String limited = "nbd+unix:///impatient?socket=" + work.resolve("nbd.sock");
-            qemuIo(limited, "write -P 1 0 64k").run(SOON);
+            qemuIo(Clients.NEWEST, limited, "write -P 1 0 64k").run(SOON);
 
             cluster.killNode(2);
             cluster.killNode(3);
-            try (Command.Running patient = qemuIo(waiting, "write -P 2 0 64k").start();
+            try (Command.Running patient =
+                            qemuIo(Clients.NEWEST, waiting, "write -P 2 0 64k").start();
                     Command.Running opening =
                             qemuIo(cluster.uri("unopened"), "read 0 4k").start()) {
                 for (String request : List.of("write -P 3 0 64k", "read 0 4k")) {
-                    Command.Result failed = qemuIo(limited, request).start().end(SOON);
-                    assertThat(failed.output()).contains("Input/output error");
-                    assertThat(failed.exitCode()).isNotZero();
+                    List<Command.Running> both =
+                            Stream.of(Clients.values())
+                                    .map(clients -> qemuIo(clients, limited, request).start())
+                                    .toList();
+                    for (Command.Running client : both) {
+                        Command.Result failed = client.end(SOON);
+                        assertThat(failed.output()).contains("Input/output error");
+                        assertThat(failed.exitCode()).isNotZero();
+                    }
                 }
                 assertThat(patient.process().isAlive()).as("it still waits").isTrue();
                 assertThat(opening.process().isAlive()).as("so does an open").isTrue();
@@ -62,6 +70,10 @@ abstract class MajorityLostCases {
     }
 
     private static Command qemuIo(String uri, String request) {
-        return Command.of("qemu-io", "-f", "raw", "-c", request, uri);
+        return qemuIo(Clients.INSTALLED, uri, request);
+    }
+
+    private static Command qemuIo(Clients clients, String uri, String request) {
+        return clients.command("qemu-io", "-f", "raw", "-c", request, uri);
     }
 }

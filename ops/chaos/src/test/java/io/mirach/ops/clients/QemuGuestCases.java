@@ -10,8 +10,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A QEMU guest makes a file system on its disk, writes, powers off, boots again and reads the same
- * checksums.
+ * A QEMU guest makes a file system on its disk, writes, powers off, boots again in the newest QEMU
+ * and reads the same checksums.
  */
 abstract class QemuGuestCases {
     private static final Duration LIMIT = Duration.ofMinutes(4);
@@ -25,15 +25,15 @@ abstract class QemuGuestCases {
         GuestImage image = GuestImage.pack(work);
         DevCluster cluster = SharedCluster.get();
         cluster.mirach("volume", "create", "rebooted", "--size", "2GiB");
-        String written = boot(image, cluster.uri("rebooted"), "write");
-        String read = boot(image, cluster.uri("rebooted"), "read");
+        String written = boot(Clients.INSTALLED, image, cluster.uri("rebooted"), "write");
+        String read = boot(Clients.NEWEST, image, cluster.uri("rebooted"), "read");
         assertThat(written).startsWith("wrote ");
         assertThat(read).isEqualTo(written.replace("wrote ", "read "));
     }
 
-    private static String boot(GuestImage image, String uri, String step) {
+    private static String boot(Clients clients, GuestImage image, String uri, String step) {
         String output =
-                Command.of(
+                clients.command(
                                 image.boot(
                                         step,
                                         "-m",
