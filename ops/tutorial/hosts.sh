@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # Debian hosts in namespaces, each with its own systemd, udev, root file system and address, and an S3 server.
 # The caller has mount and network namespaces of its own, sets $here to this folder, and works in a folder where
-# "debian" links to the result of ops/tutorial/debian.
-declare -A addresses disks machines
+# "bookworm" and "trixie" link to Debian trees.
+declare -A addresses disks machines releases
 cgroup=''
 
 fail() {
@@ -38,8 +38,8 @@ make_site() { # PACKAGES
     # udev handles only the host's own disks.
     printf '%s\n' '[Service]' ExecStart= "ExecStart=find /dev -type b -exec udevadm trigger --action=add {} +" \
         >$units/systemd-udev-trigger.service.d/disk.conf
-    for rule in debian/lib/udev/rules.d/*; do
-        [[ $rule =~ -(block|persistent-storage|systemd).rules$ ]] || ln -s /dev/null "site/etc/udev/rules.d/${rule##*/}"
+    for rule in {bookworm,trixie}/lib/udev/rules.d/*; do
+        [[ $rule =~ -(block|persistent-storage|systemd).rules$ ]] || ln -sf /dev/null "site/etc/udev/rules.d/${rule##*/}"
     done
 
     openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout s3.key -out s3.pem \
@@ -70,8 +70,8 @@ start_s3() { # ACCESS-KEY SECRET-KEY
         -H "x-amz-content-sha256: $(sha256sum </dev/null | cut -c 1-64)" -X PUT https://s3.example.org/backups
 }
 
-make_host() { # NAME ADDRESS [DISK-SIZE...]
-    addresses[$1]=$2
+make_host() { # NAME ADDRESS RELEASE [DISK-SIZE...]
+    addresses[$1]=$2 releases[$1]=$3
     mkdir -p "$1"/{root,changes/etc,work}
     echo "$1" >"$1/changes/etc/hostname"
     openssl rand -hex 16 >"$1/changes/etc/machine-id"
@@ -86,7 +86,7 @@ link set eth0 up
 route add default via 10.0.0.254
 END
     local size
-    for size in "${@:3}"; do
+    for size in "${@:4}"; do
         truncate -s "$size" image
         disks[$1]+=" $(losetup --find --show image)"
         rm image
@@ -97,7 +97,7 @@ power_on() { # HOST [NUMBER-OF-DISKS-PRESENT]
     local all
     read -ra all <<<"${disks[$1]:-}"
     start "$1" nsenter --net="$1/net" unshare --mount --uts --ipc --cgroup --pid --kill-child \
-        "${here:?}/boot" "$1" "${all[@]:0:${2:-${#all[@]}}}"
+        "${here:?}/boot" "$1" "${releases[$1]}" "${all[@]:0:${2:-${#all[@]}}}"
     machines[$1]=$!
 }
 
