@@ -168,6 +168,14 @@
                   <targetPath>chaos/guest</targetPath>
                 </resource>
                 <resource>
+                  <directory>${project.basedir}/testing</directory>
+                  <targetPath>chaos/testing</targetPath>
+                  <includes>
+                    <include>debian</include>
+                    <include>newest</include>
+                  </includes>
+                </resource>
+                <resource>
                   <directory>${project.basedir}/../docs</directory>
                   <targetPath>docs</targetPath>
                   <includes>

@@ -2,8 +2,8 @@
 # Packs a small guest that puts an ext4 file system on its first virtio disk, or reads one back, or writes to the bare disk
 # and checks it until it is told to stop. With "nvme" it is also an NVMe/TCP host that runs the commands that it is sent.
 #   make-initramfs.sh KERNEL-VERSION OUT.cpio [nvme]
-# Needs Debian's busybox-static, e2fsprogs, cpio, xz-utils and the modules of that kernel (linux-image-cloud-amd64 or
-# linux-image-6.12-cloud-amd64); for "nvme" also nvme-cli, fio and xfsprogs.
+# KERNEL-VERSION is anything that ops/guest/kernel finds. Needs Debian's busybox-static, e2fsprogs, cpio, kmod and
+# xz-utils; for "nvme" also nvme-cli, fio and xfsprogs.
 # The guest's step is given on the kernel's command line: mirach.step=write, read, churn or obey.
 set -eu
 case "$# ${3:-}" in
@@ -11,9 +11,9 @@ case "$# ${3:-}" in
   "3 nvme") modules='virtio_pci virtio_blk virtio_net nvme-tcp xfs' programs='mkfs.ext4 e2fsck mkfs.xfs xfs_repair nvme fio' ;;
   *) sed -n '2,7s/^# \{0,1\}//p' "$0" >&2; exit 2 ;;
 esac
-version=$1
 case $2 in /*) out=$2 ;; *) out=$PWD/$2 ;; esac
 here=$(cd "$(dirname "$0")" && pwd)
+image=$("$here/kernel" "$1")
 root=$(mktemp -d)
 trap 'rm -rf "$root"' EXIT
 PATH=$PATH:/usr/sbin:/sbin
@@ -26,7 +26,8 @@ chmod 755 "$root/init"
 # Modules in the order in which they must be loaded, as modprobe resolves it. The emulated CPU has no CRC instruction.
 : >"$root/modules/order"
 for wanted in $modules; do
-  modprobe --set-version "$version" --show-depends "$wanted" | awk '$1 == "insmod" && !/crc32c-intel/ { print $2 }'
+  modprobe --dirname "${image%boot/*}" --set-version "${image##*/vmlinuz-}" --show-depends "$wanted" |
+    awk '$1 == "insmod" && !/crc32c-intel/ { print $2 }'
 done | awk '!seen[$0]++' | while read -r module; do
   name=$(basename "$module" .xz)
   xz -dcf "$module" >"$root/modules/$name"

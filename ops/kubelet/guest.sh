@@ -19,7 +19,7 @@ unpack_guest() {
 make_guest() {
   cp -a "$cache/$guest_tree" root
   mkdir -p root/usr/lib/modules root/etc/cni/net.d root/busybox/bin
-  cp -a "/lib/modules/$kernel" root/usr/lib/modules
+  cp -a "${kernel%boot/*}lib/modules/${kernel##*/vmlinuz-}" root/usr/lib/modules
   cp "$tools/bin/kubelet" "$here/node/init" root/usr/bin
   cp kubeconfig "$here"/node/{kubelet.yaml,containerd.toml} root/etc
   cp "$here/node/pods.conflist" root/etc/cni/net.d
@@ -48,7 +48,7 @@ start_guest() {
   # With random addresses, QEMU would translate each library again for each process.
   local quick='norandmaps mitigations=off init_on_alloc=0 audit=0 apparmor=0 psi=0 nowatchdog tsc=reliable'
   qemu-system-x86_64 -accel tcg -m 3072 -nodefaults -no-reboot -display none -serial file:console.log \
-    -kernel "/boot/vmlinuz-$kernel" \
+    -kernel "$kernel" \
     -append "console=ttyS0 panic=-1 $quick root=/dev/nvme0n1 rootwait rw init=/usr/bin/init" \
     -drive file=guest.img,format=raw,if=none,id=root,cache=unsafe -device nvme,drive=root,serial=root \
     -nic tap,ifname=tap0,script=no,downscript=no,model=virtio-net-pci &

@@ -2,7 +2,6 @@
 
 import contextlib
 import os
-import re
 import shlex
 import socket
 import subprocess
@@ -18,14 +17,16 @@ _PATIENCE_S = 1800
 
 
 def _kernel():
-    versions = [image.name.removeprefix("vmlinuz-") for image in Path("/boot").glob("vmlinuz-*-cloud-amd64")]
-    assert versions, "install linux-image-cloud-amd64"
-    return os.environ.get("KERNEL") or max(versions, key=lambda name: [int(n) for n in re.findall(r"\d+", name)])
+    """Return the image and the version of the guests' kernel."""
+    name = os.environ.get("KERNEL") or "newest"
+    file = Path(subprocess.check_output([OPS / "guest/kernel", name], text=True).strip())
+    return file, file.name.removeprefix("vmlinuz-")
 
 
 def module(name, folder):
     """Unpack a module of the guests' kernel, and return its file."""
-    packed = next(Path("/lib/modules", _kernel()).rglob(f"{name}.ko*"))
+    kernel, version = _kernel()
+    packed = next(Path(kernel.parents[1], "lib/modules", version).rglob(f"{name}.ko*"))
     (folder / name).write_bytes(subprocess.check_output(["xz", "-dcf", packed]))
     return folder / name
 
@@ -36,7 +37,7 @@ def image(files):
     # Beside the root, so that hard links can stand for a copy.
     with tempfile.TemporaryDirectory(dir=_ROOT.parent) as name:
         folder, root = Path(name), Path(name, "root")
-        subprocess.check_call([OPS / "guest/make-initramfs.sh", _kernel(), folder / "initramfs", "nvme"])
+        subprocess.check_call([OPS / "guest/make-initramfs.sh", _kernel()[1], folder / "initramfs", "nvme"])
         subprocess.check_call(["cp", "-al", _ROOT, root])
         for path, source in files.items():
             (root / path).parent.mkdir(parents=True, exist_ok=True)
@@ -51,7 +52,7 @@ class Guest:
             "-accel": "tcg",
             "-m": "1024",
             "-display": "none",
-            "-kernel": f"/boot/vmlinuz-{_kernel()}",
+            "-kernel": _kernel()[0],
             "-initrd": folder / "initramfs",
             "-append": "console=ttyS0 panic=-1 no_timer_check mitigations=off mirach.step=obey",
             "-drive": f"file={folder}/disk,format=raw,if=virtio,snapshot=on",

@@ -1,8 +1,8 @@
 #!/bin/sh
 # Packs the small guest with Java, Mirach and the programs that the node plug-in calls.
-#   csi-guest.sh KERNEL-VERSION OUT.cpio JAVA-HOME MIRACH-HOME STATE-DIR
+#   csi-guest.sh KERNEL-IMAGE OUT.cpio JAVA-HOME MIRACH-HOME STATE-DIR
 set -eu
-version=$1 out=$2 java=$3 home=$4 state=$5
+version=${1##*/vmlinuz-} modules=${1%boot/*} out=$2 java=$3 home=$4 state=$5
 PATH=$PATH:/usr/sbin:/sbin
 sh "$(dirname "$0")/../../../../guest/make-initramfs.sh" "$version" "$out" nvme
 root=$(mktemp -d)
@@ -22,7 +22,7 @@ done
 for file in "$root"/opt/bin/* "$java/lib/server/libjvm.so" "$java/lib/libzip.so" "$home"/lib/native/*epoll_x86_64.so; do
   ldd "$file" | grep -o '/[^ ]*' | grep -v "^$java" | xargs -r cp -L --parents -t "$root"
 done
-xz -dcf "$(modinfo -k "$version" -n loop)" >"$root/loop.ko"
+xz -dcf "$(modinfo -b "$modules" -k "$version" -n loop)" >"$root/loop.ko"
 
 # Linux unpacks one archive after the other.
 (cd "$root" && find . | cpio --quiet -o -H newc) >>"$out"

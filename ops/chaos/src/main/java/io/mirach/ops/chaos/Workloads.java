@@ -60,7 +60,7 @@ final class Workloads {
                             FioVerifyWorkload::unavailable,
                             (cluster, history, random) -> new FioVerifyWorkload(cluster)),
                     nvme("6.1"),
-                    nvme("6.12"));
+                    nvme(Guest.NEWEST));
 
     private interface Maker {
         Workload make(Cluster cluster, History history, Random random);
@@ -74,12 +74,12 @@ final class Workloads {
 
     private Workloads() {}
 
-    private static Kind nvme(String series) {
+    private static Kind nvme(String kernel) {
         return new Kind(
-                "nvme-" + series,
+                "nvme-" + kernel,
                 NvmeWorkload.class,
-                () -> Guest.unavailable(series),
-                (cluster, history, random) -> new NvmeWorkload(cluster, history, series));
+                () -> Guest.unavailable(kernel),
+                (cluster, history, random) -> new NvmeWorkload(cluster, history, kernel));
     }
 
     /** How many machines it needs in the network, beside the nodes. */

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Linux 6.12 authenticates in both directions, and nvme-cli discovers its volumes. */
+/** The newest Linux authenticates in both directions, and nvme-cli discovers its volumes. */
 class NvmeAuthenticationIT {
     private static final HostIdentity HOST =
             new HostIdentity("nqn.2026-01.org.example:host", new UUID(1, 2));
@@ -47,7 +47,7 @@ class NvmeAuthenticationIT {
 
     @Test
     void onlyTheRightSecretConnectsAndDiscovers() throws Exception {
-        Optional<String> missing = Guest.unavailable("6.12");
+        Optional<String> missing = Guest.unavailable(Guest.NEWEST);
         assumeTrue(missing.isEmpty(), missing.orElse(""));
         Path launcher = Path.of(System.getProperty("mirach.home"), "bin", "mirach");
         try (Cluster started =
@@ -58,7 +58,7 @@ class NvmeAuthenticationIT {
                         Equipment.build(launcher, folder, Set.of()),
                         CliClock.system())) {
             cluster = started;
-            guest = cluster.newGuest(Guest.kernel("6.12").orElseThrow());
+            guest = cluster.newGuest(Guest.NEWEST);
             cluster.start();
             address = NvmeAddress.parse("nvme+plain://" + cluster.network().nativeAddress(4));
             Gateway gateway = cluster.newGateway("gateway", 4, URI.create(address.toString()));

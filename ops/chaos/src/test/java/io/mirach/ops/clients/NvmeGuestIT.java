@@ -1,6 +1,7 @@
 package io.mirach.ops.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mirach.cli.CliClock;
 import io.mirach.ops.chaos.cluster.Cluster;
@@ -13,6 +14,7 @@ import io.mirach.ops.chaos.workload.nvme.HostDisk;
 import io.mirach.ops.chaos.workload.nvme.HostPath;
 import io.mirach.ops.chaos.workload.nvme.LateWrites;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -20,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * A real Linux has a volume as its disk, by NVMe/TCP with digests and two paths. Each step fails
- * with what the guest saw. The long runs are {@code ops/chaos/run --workload nvme-6.12}.
+ * with what the guest saw. The long runs are {@code ops/chaos/run --workload nvme-newest}.
  */
 class NvmeGuestIT {
     private static final int NODES = 3;
@@ -30,8 +32,8 @@ class NvmeGuestIT {
 
     @Test
     void linuxUsesItsDiskOutlivesAGatewayAndIsFenced() throws Exception {
-        String kernel = RealClient.requireGuestKernel();
-        RealClient.require("nvme", "fio", "mkfs.xfs", "xz");
+        Optional<String> missing = Guest.unavailable(Guest.NEWEST);
+        assumeTrue(missing.isEmpty(), missing.orElse(""));
         Path launcher = Path.of(System.getProperty("mirach.home"), "bin", "mirach");
         try (Cluster cluster =
                 new Cluster(
@@ -41,7 +43,7 @@ class NvmeGuestIT {
                         Equipment.build(launcher, folder, Set.of()),
                         CliClock.system())) {
             cluster.start();
-            HostDisk disk = new HostDisk(cluster, kernel);
+            HostDisk disk = new HostDisk(cluster, Guest.NEWEST);
             disk.start();
 
             DiskChecks checks = new DiskChecks(disk);

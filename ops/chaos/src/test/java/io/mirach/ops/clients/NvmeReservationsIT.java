@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two Linux 6.12 hosts at two gateways fence each other by persistent reservations. */
+/** Two Linux hosts at two gateways fence each other by persistent reservations. */
 class NvmeReservationsIT {
     private static final String DISK = "/dev/nvme0n1";
     private static final String FIO =
@@ -50,7 +50,7 @@ class NvmeReservationsIT {
 
         Host(int key) {
             this.key = key;
-            guest = cluster.newGuest(Guest.kernel("6.12").orElseThrow());
+            guest = cluster.newGuest(Guest.NEWEST);
             uri = URI.create("nvme://" + cluster.network().nativeAddress(3 + key));
             gateway = cluster.newGateway("gateway-" + key, 3 + key, uri);
             gateway.start();
@@ -116,7 +116,7 @@ class NvmeReservationsIT {
 
     @Test
     void noWriteOfAPreemptedHostLands() throws Exception {
-        Optional<String> missing = Guest.unavailable("6.12");
+        Optional<String> missing = Guest.unavailable(Guest.NEWEST);
         assumeTrue(missing.isEmpty(), missing.orElse(""));
         Path launcher = Path.of(System.getProperty("mirach.home"), "bin", "mirach");
         try (Cluster started =

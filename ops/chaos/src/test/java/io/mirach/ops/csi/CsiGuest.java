@@ -45,7 +45,7 @@ final class CsiGuest implements AutoCloseable {
                                 "-display",
                                 "none",
                                 "-kernel",
-                                "/boot/vmlinuz-" + kernel,
+                                kernel,
                                 "-initrd",
                                 initramfs,
                                 "-append",

@@ -166,7 +166,7 @@ public final class Cluster implements AutoCloseable {
     /** Begins to boot; it ends with the cluster. */
     public Guest newGuest(String kernel) {
         String name = guests.isEmpty() ? "guest" : "guest-" + (guests.size() + 1);
-        Guest guest = new Guest(equipment.launcher(), equipment.folder(), name, kernel);
+        Guest guest = new Guest(equipment.folder(), name, kernel);
         guests.add(guest);
         return guest;
     }

@@ -25,6 +25,9 @@ public final class Guest implements AutoCloseable {
     /** Each is a network of its own, so that paths can be cut one by one. */
     public static final int CARDS = 2;
 
+    /** The kernel of trixie-backports. */
+    public static final String NEWEST = "newest";
+
     private static final String EXIT = "MIRACH-GUEST exit ";
 
     private record Answer(String exitCode, String output) {}
@@ -39,18 +42,17 @@ public final class Guest implements AutoCloseable {
     /**
      * Begins to boot.
      *
-     * @param launcher {@code bin/mirach}, beside which the guest's scripts lie
-     * @param kernel as {@code uname -r} says it
+     * @param kernel as {@code ops/guest/kernel} takes it
      */
-    Guest(Path launcher, Path folder, String name, String kernel) {
+    Guest(Path folder, String name, String kernel) {
         this.transcript = folder.resolve(name + ".log");
         this.console = folder.resolve(name + ".console");
-        Path script = launcher.resolveSibling("../chaos/guest/make-initramfs.sh").normalize();
         String initramfs = folder.resolve(name + ".cpio").toString();
-        Shell.run("sh", script.toString(), kernel, initramfs, "nvme");
+        Shell.run(script("make-initramfs.sh"), kernel, initramfs, "nvme");
+        String image = Shell.run(script("kernel"), kernel).strip();
         String machine = "qemu-system-x86_64 -accel tcg -m 512 -smp 2 -no-reboot -display none";
         List<String> words = new ArrayList<>(List.of(machine.split(" ", -1)));
-        words.addAll(List.of("-kernel", "/boot/vmlinuz-" + kernel, "-initrd", initramfs));
+        words.addAll(List.of("-kernel", image, "-initrd", initramfs));
         // A busy host stops the emulated CPUs. The kernel would take its timers for broken, and
         // warn of late interrupts, a skewed clock and slow work items.
         String timers =
@@ -71,27 +73,21 @@ public final class Guest implements AutoCloseable {
         listener.start();
     }
 
-    /** The installed Debian cloud kernel of a series such as 6.1. */
-    public static Optional<String> kernel(String series) {
-        try (Stream<Path> modules = Files.list(Path.of("/lib/modules"))) {
-            return modules.map(folder -> folder.getFileName().toString())
-                    .filter(name -> name.startsWith(series + ".") && name.contains("-cloud-"))
-                    .filter(name -> Files.isReadable(Path.of("/boot/vmlinuz-" + name)))
-                    .max(String::compareTo);
-        } catch (IOException noModules) {
-            return Optional.empty();
-        }
+    private static String script(String name) {
+        return Path.of(System.getProperty("mirach.home"), "chaos", "guest", name).toString();
     }
 
-    /** Why no guest with a kernel of that series can run here; empty if one can. */
-    public static Optional<String> unavailable(String series) {
-        if (kernel(series).isEmpty()) {
-            return Optional.of("Debian's cloud kernel " + series + " is not in /boot");
-        }
+    /** Why no guest with that kernel can run here; empty if one can. May install the newest. */
+    public static Optional<String> unavailable(String kernel) {
         return Stream.of("qemu-system-x86_64", "busybox", "cpio", "xz", "nvme", "fio", "mkfs.xfs")
                 .filter(program -> !isInstalled(program))
                 .findFirst()
-                .map(program -> program + " is not installed");
+                .map(program -> program + " is not installed")
+                .or(
+                        () ->
+                                Optional.of(Shell.tryFor(script("kernel"), kernel))
+                                        .filter(found -> found.exitCode() != 0)
+                                        .map(found -> found.output().strip()));
     }
 
     private static boolean isInstalled(String program) {

@@ -2,7 +2,6 @@ package io.mirach.ops.chaos.workload.nvme;
 
 import io.mirach.ops.chaos.cluster.Cluster;
 import io.mirach.ops.chaos.cluster.Footprint;
-import io.mirach.ops.chaos.cluster.Guest;
 import io.mirach.ops.chaos.history.History;
 import io.mirach.ops.chaos.workload.Workload;
 
@@ -17,11 +16,11 @@ public final class NvmeWorkload implements Workload {
     private final LateWrites lateWrites;
 
     /**
-     * @param series of the guest's kernel, which is installed
+     * @param kernel as {@code ops/guest/kernel} takes it
      */
-    public NvmeWorkload(Cluster cluster, History history, String series) {
+    public NvmeWorkload(Cluster cluster, History history, String kernel) {
         this.history = history;
-        this.disk = new HostDisk(cluster, Guest.kernel(series).orElseThrow());
+        this.disk = new HostDisk(cluster, kernel);
         this.load = new GuestLoad(disk);
         this.lateWrites = new LateWrites(disk);
     }
