@@ -77,9 +77,6 @@ public record ClusterLevel(int inForce, int required) {
     /** From this level on backup stores record the identity and names of each chain's volume. */
     public static final int CHAIN_RECORDS = 5;
 
-    /** From this level on a host that is registered with the key 0 can always be preempted. */
-    public static final int PREEMPT_KEY_ZERO = 6;
-
     /** As programs tell it in their messages. Those of level 0 tell nothing. */
     public static final OptionalInt TOLD = OptionalInt.of(NEWEST);
 

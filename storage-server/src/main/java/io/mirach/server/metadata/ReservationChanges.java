@@ -2,7 +2,6 @@ package io.mirach.server.metadata;
 
 import io.mirach.model.Attachment;
 import io.mirach.model.ClusterImage;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.Epoch;
 import io.mirach.model.ReservationState;
 import io.mirach.model.ReservationState.Mark;
@@ -50,11 +49,6 @@ final class ReservationChanges {
             next = request.change().applyTo(was.current(), host.get());
         } catch (MirachException e) {
             return MetaTransition.refuse(state, e.code(), e.getMessage());
-        }
-        if (request.change().namesKeyZero(was.current())
-                && state.level().inForce() < ClusterLevel.PREEMPT_KEY_ZERO) {
-            return MetaTransition.refuse(
-                    state, ErrorCode.INVALID_ARGUMENT, "the key to preempt is 0");
         }
         List<Mark> marks = before.held().map(a -> mark(a, was, next, request)).toList();
         ReservationState now = new ReservationState(was.version() + 1, host.get(), next, marks);

@@ -6,7 +6,6 @@ import static io.mirach.model.Attachment.Mode.SHARED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mirach.model.Attachment;
-import io.mirach.model.ClusterLevel;
 import io.mirach.model.Export;
 import io.mirach.model.ReservationState;
 import io.mirach.model.Reservations;
@@ -194,17 +193,6 @@ class ReservationChangesTest {
         takeOver(2);
         succeed(command(2, Action.UNREGISTER, 0));
         assertThat(showsPreempt(registered)).isFalse();
-    }
-
-    @ParameterizedTest
-    @CsvSource({"5, INVALID_ARGUMENT, WRITE", "6, OK, READ"})
-    void aStoredKeyOfZeroCanBePreemptedFromLevelSix(int level, ErrorCode code, Access left) {
-        cluster.state = cluster.state.with(new ClusterLevel(level, level));
-        succeed(command(2, Action.REPLACE, 0));
-        succeed(command(1, Action.ACQUIRE, 0));
-
-        assertThat(outcome(command(1, Action.PREEMPT, 0))).isEqualTo(code);
-        assertThat(List.of(admitted(1), admitted(2))).containsExactly(Access.WRITE, left);
     }
 
     @Test

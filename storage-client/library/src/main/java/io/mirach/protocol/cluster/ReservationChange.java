@@ -111,23 +111,10 @@ public record ReservationChange(
                             .toList();
             return reserved(before.generation() + 1, left, host, wanted);
         }
-        if (namesKeyZero(before) && before.registrants().stream().noneMatch(named)) {
+        if (otherKey == 0 && before.type().isPresent()) {
             throw invalid("the key to preempt is 0");
         }
         return without(before, named);
-    }
-
-    /**
-     * Whether it preempts the key 0 under a reservation whose one holder has another key. NVMe
-     * forbids that, but gateways of level 5 let hosts register with 0.
-     */
-    public boolean namesKeyZero(Reservations before) {
-        return action == Action.PREEMPT
-                && otherKey == 0
-                && before.holder()
-                        .flatMap(before::registrant)
-                        .filter(h -> h.key() != 0)
-                        .isPresent();
     }
 
     private static Reservations reserved(
