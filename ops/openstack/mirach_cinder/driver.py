@@ -157,6 +157,7 @@ class MirachDriver(driver.VolumeDriver):  # type: ignore[misc]
     def update_migrated_volume(
         self, ctxt: RequestContext, volume: objects.Volume, new_volume: objects.Volume, original_volume_status: str
     ) -> Json:
+        self._hosts.keep(new_volume)
         try:
             self._set(new_volume, {"labels": {"tags": _tags(volume)}})
         except MirachError as e:

@@ -146,6 +146,13 @@ class HostOrders:
         for order in self._orders(volume):
             self._settle(volume, order["host"])
 
+    @_in_turn
+    def keep(self, volume: objects.Volume) -> None:
+        """Stop doubting the orders of a migration's target. Its attachments are about to move to another id."""
+        for volume_id, nqn in list(self._doubtful):
+            if volume_id == volume.id:
+                del self._doubtful[volume_id, nqn]
+
     def end_doubtful(self) -> None:
         """Withdraw those doubtful orders that have no attachment by now."""
         for (_, nqn), doubt in list(self._doubtful.items()):

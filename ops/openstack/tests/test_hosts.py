@@ -1,7 +1,7 @@
 import types
 
 import pytest
-from cinder import exception
+from cinder import db, exception, objects
 
 from nvme import Disk, connector
 
@@ -92,6 +92,18 @@ def test_an_order_stays_while_cinder_records_it_and_is_then_beyond_doubt(cloud, 
     driver.get_volume_stats(refresh=True)
     assert ordered(volume) == {ONE["nqn"], TWO["nqn"]}
     assert (volume.id, ONE["nqn"]) not in driver._hosts._doubtful
+
+
+def test_an_instance_keeps_the_copy_to_which_it_has_just_migrated(cloud, driver, ordered):
+    volume, copy = cloud.volume(), cloud.volume()
+    attachment = cloud.attach(copy, NOVA)["attachment_id"]
+    # As in migrate_volume_completion, which has records of its own.
+    copy = objects.Volume.get_by_id(cloud.context, copy.id)
+    cloud.manager.update_migrated_volume(cloud.context, volume, copy, "in-use")
+    volume.finish_volume_migration(copy)
+    db.volume_attachment_update(cloud.context, attachment, {"volume_id": volume.id})
+    driver.get_volume_stats(refresh=True)
+    assert ordered(volume) == {ONE["nqn"]}
 
 
 @pytest.mark.parametrize("next_call", ["statistics", "attach"])
