@@ -57,7 +57,7 @@ public final class Guest implements AutoCloseable {
         // warn of late interrupts, a skewed clock and slow work items.
         String timers =
                 "no_timer_check highres=off tsc=nowatchdog workqueue.cpu_intensive_thresh_us=0";
-        String options = "console=ttyS0 quiet panic=-1 " + timers + " mirach.step=obey";
+        String options = "console=ttyS0 quiet panic=-1 mirach.step=obey " + timers + tscRate();
         words.addAll(List.of("-append", options));
         words.addAll(List.of("-serial", "file:" + console, "-serial", "stdio"));
         for (int card = 0; card < CARDS; card++) {
@@ -71,6 +71,22 @@ public final class Guest implements AutoCloseable {
         Thread listener = new Thread(this::listen, "guest");
         listener.setDaemon(true);
         listener.start();
+    }
+
+    /**
+     * The guest's time stamp counter is this machine's. A guest that is stopped while it measures
+     * the rate gets a clock that runs many times too fast. On x86, BogoMIPS is twice that rate.
+     */
+    private static String tscRate() {
+        try (Stream<String> lines = Files.lines(Path.of("/proc/cpuinfo"))) {
+            return lines.filter(line -> line.startsWith("bogomips"))
+                    .findFirst()
+                    .map(line -> Double.parseDouble(line.substring(line.indexOf(':') + 1)))
+                    .map(bogoMips -> " tsc_early_khz=" + Math.round(500 * bogoMips))
+                    .orElse("");
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private static String script(String name) {
