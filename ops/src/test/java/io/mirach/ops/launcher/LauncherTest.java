@@ -377,7 +377,8 @@ class LauncherTest {
         for (String[] role : new String[][] {{"status"}, {"node", "start"}, {"bench"}}) {
             assertThat(run(role).output())
                     .contains("<-XX:SharedArchiveFile=" + archive() + ">")
-                    .containsSubsequence("<-Xshare:auto>", "<-Xlog:cds*=off>", "<-cp>");
+                    .containsSubsequence(
+                            "<-Xshare:auto>", "<-Xlog:cds*=off>", "<io.mirach.cli.MirachCli>");
         }
         assertThat(archivesMade()).isEqualTo(1);
         assertThat(archive().getParent()).isDirectoryNotContaining("glob:**.new");
@@ -421,10 +422,8 @@ class LauncherTest {
                 Files.createSymbolicLink(temp.resolve("mirach"), Path.of("mirach-1/bin/mirach"));
         Files.writeString(lib.resolve("commit"), "0123abcd\n");
         assertThat(run(link, "status").output())
-                .contains("<-Dmirach.commit=0123abcd>")
                 .contains(
-                        "<-cp>\n<%1$s/mirach-raft-1.jar:%1$s/*>\n<io.mirach.cli.MirachCli>"
-                                .formatted(lib.toRealPath()));
+                        "<-Dmirach.commit=0123abcd>", "<-Dmirach.home=" + home.toRealPath() + ">");
         assertThat(builds()).isZero();
     }
 
@@ -438,11 +437,25 @@ class LauncherTest {
         Files.copy(Path.of("bin/mirach"), home.resolve("bin/mirach"));
         script(
                 Path.of(environment.get("JAVA_HOME"), "bin/java"),
-                "while [ \"$1\" != -cp ]; do shift; done\nls \"${2%%:*}\" && echo \"$2\"\n");
+                "ls \"${CLASSPATH%%:*}\" && echo \"$CLASSPATH\"\n");
         script(path.resolve("ls"), "exec /bin/ls \"$@\"\n");
         Run run = run(home.resolve("bin/mirach"), "status");
         assertThat(run.exitCode()).as(run.output()).isZero();
         assertThat(run.output()).doesNotContain("mirach: 1");
+    }
+
+    /** Java 21 would refuse the class-data archive. */
+    @Test
+    void theClassPathBeginsWithRaftAndNamesNoJarTwice() throws Exception {
+        Path lib = Files.createDirectories(temp.resolve("home/lib")).toRealPath();
+        for (String name : List.of("z.jar", "mirach-raft-1.jar", "a.jar")) {
+            Files.createFile(lib.resolve(name));
+        }
+        Path launcher = Files.createDirectories(temp.resolve("home/bin")).resolve("mirach");
+        Files.copy(Path.of("bin/mirach"), launcher);
+        script(Path.of(environment.get("JAVA_HOME"), "bin/java"), "echo \"$CLASSPATH\"\n");
+        assertThat(run(launcher, "status").output().strip().replace(lib + "/", ""))
+                .isEqualTo("mirach-raft-1.jar:a.jar:z.jar");
     }
 
     @Test

@@ -49,6 +49,10 @@ class DevProcessesIT {
                         + System.getProperty("mirach.home")
                         + "'\n"
                         + "for raft in \"$home\"/lib/mirach-raft-*.jar; do :; done\n"
+                        + "jars=$raft\n"
+                        + "for jar in \"$home\"/lib/*.jar; do\n"
+                        + "  [ \"$jar\" = \"$raft\" ] || jars=$jars:$jar\n"
+                        + "done\n"
                         + "for archive in \"$home\"/archive/*.jsa; do :; done\n"
                         + "main=io.mirach.cli.MirachCli\n"
                         + "[ \"$2\" != start ] || main=io.mirach.ops.dev.FakeMirach\n"
@@ -56,7 +60,7 @@ class DevProcessesIT {
                         + java
                         + "' -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xlog:disable -XX:SharedArchiveFile=\"$archive\" -Dmirach.home='"
                         + temp
-                        + "' -cp \"$raft:$home/lib/*\":'"
+                        + "' -cp \"$jars\":'"
                         + Path.of(
                                 FakeMirach.class
                                         .getProtectionDomain()
