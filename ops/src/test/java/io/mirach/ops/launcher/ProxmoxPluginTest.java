@@ -1,6 +1,7 @@
 package io.mirach.ops.launcher;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
@@ -12,6 +13,9 @@ import org.junit.jupiter.api.condition.OS;
 class ProxmoxPluginTest {
     @Test
     void itHeedsAbortsAvoidsSilentNodesAndSparesConnectedHosts() throws Exception {
+        // A minimal Debian has Perl without its standard modules.
+        Process probe = new ProcessBuilder("sh", "-c", "perl -MJSON::PP -MTest::More -e 1").start();
+        assumeTrue(probe.waitFor() == 0, "Perl with its standard modules is not installed");
         Process perl = new ProcessBuilder("proxmox/t/requests.t").redirectErrorStream(true).start();
         String output = new String(perl.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(perl.waitFor()).as(output).isZero();
