@@ -35,7 +35,7 @@
 
     <ratis.version>3.3.0</ratis.version>
     <rocksdb.version>11.8.1</rocksdb.version>
-    <netty.version>4.2.18.Final</netty.version>
+    <netty.version>4.2.21.Final</netty.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <dropwizard-metrics.version>4.2.40</dropwizard-metrics.version>
     <jmh.version>1.37</jmh.version>
@@ -47,8 +47,8 @@
     <!-- Programs that use the client library may set Jackson's version back to this one. -->
     <jackson.oldest.version>2.15.4</jackson.oldest.version>
     <javalin.version>7.2.3</javalin.version>
-    <!-- The one that Javalin brings. -->
-    <jetty.version>12.1.12</jetty.version>
+    <!-- Replaces the one that Javalin brings, so keep Javalin's minor version. -->
+    <jetty.version>12.1.15</jetty.version>
     <grpc.version>1.85.1</grpc.version>
     <protobuf.version>4.33.5</protobuf.version>
     <jna.version>5.17.0</jna.version>
@@ -57,7 +57,7 @@
     <preact.version>10.28.0</preact.version>
     <uplot.version>1.6.30</uplot.version>
     <slf4j.version>2.0.17</slf4j.version>
-    <logback.version>1.5.20</logback.version>
+    <logback.version>1.5.38</logback.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <archunit.version>1.5.0</archunit.version>
     <assertj.version>3.27.6</assertj.version>
@@ -131,6 +131,20 @@
         <groupId>com.fasterxml.jackson</groupId>
         <artifactId>jackson-bom</artifactId>
         <version>${jackson.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>org.eclipse.jetty</groupId>
+        <artifactId>jetty-bom</artifactId>
+        <version>${jetty.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>org.eclipse.jetty.ee10</groupId>
+        <artifactId>jetty-ee10-bom</artifactId>
+        <version>${jetty.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -265,11 +279,6 @@
         <groupId>org.webjars.npm</groupId>
         <artifactId>uplot</artifactId>
         <version>${uplot.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.eclipse.jetty</groupId>
-        <artifactId>jetty-unixdomain-server</artifactId>
-        <version>${jetty.version}</version>
       </dependency>
       <dependency>
         <groupId>org.bouncycastle</groupId>

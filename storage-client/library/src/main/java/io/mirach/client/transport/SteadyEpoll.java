@@ -11,7 +11,7 @@ import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollIoOps;
 
 /**
- * Epoll that keeps a channel which waits for nothing. Netty 4.2.18 takes such a channel's
+ * Epoll that keeps a channel which waits for nothing. Netty 4.2.21 takes such a channel's
  * descriptor out of epoll, and fails to put it back: so a client that has ended its side loses the
  * reply that has to wait for room in the socket. Here the descriptor stays, edge-triggered, so that
  * the errors that epoll always tells are told once.
