@@ -7,6 +7,7 @@
  * Or the line is "b DEVICE INODE OFFSET", a bad sector: reads of these 512 bytes of the file fail with EIO,
  * under whatever name. Each such read is noted in a file beside the order, with .hit behind its name.
  * Whoever writes the sector as a whole heals it.
+ * Asynchronous requests fail alternately at their completion, as on a real disk, and at their submission.
  *
  *   cc -shared -fPIC -O1 -o disk-error.so disk-error.c -ldl
  */
@@ -17,6 +18,7 @@
 #include <limits.h>
 #include <linux/aio_abi.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -29,6 +31,8 @@
 
 #define SECTOR 512
 #define HERE (-1)
+/* In aio_data, which the kernel returns with the result. Mirach keeps small numbers there. */
+#define DOOMED (1ULL << 63)
 
 /* Straight to the kernel: this must not meet the wrappers of reads and writes. */
 static int order(char *text, size_t size) {
@@ -151,9 +155,38 @@ WRAP('s', int, fdatasync, (int fd), (fd), HERE, 0)
 WRAP('s', int, sync_file_range, (int fd, off64_t at, off64_t n, unsigned int how), (fd, at, n, how), at, n)
 
 /*
- * Of a batch, the kernel gets the requests before the first that is to fail. They run side by side, so only
- * the first is slowed down.
+ * Returns how many requests of a batch the kernel gets: those before the first that fails at submission. One
+ * that fails at completion is marked, and moves no bytes. They run side by side, so only the first is slowed down.
  */
+static long admit(struct iocb **requests, long count) {
+    static atomic_uint failures;
+    for (long i = 0; i < count; i++) {
+        struct iocb *request = requests[i];
+        int code = request->aio_lio_opcode;
+        char operation = code == IOCB_CMD_PREAD ? 'r' : code == IOCB_CMD_PWRITE ? 'w' : 's';
+        is_slowed = i > 0;
+        int failing = fails((int)request->aio_fildes, operation, request->aio_offset, request->aio_nbytes);
+        is_slowed = 0;
+        if (failing && failures++ % 2 == 1) {
+            return i;
+        }
+        if (failing) {
+            request->aio_data |= DOOMED;
+            request->aio_nbytes = 0;
+        }
+    }
+    return count;
+}
+
+static void fail_doomed(struct io_event *events, long count) {
+    for (long i = 0; i < count; i++) {
+        if (events[i].data & DOOMED) {
+            events[i].data &= ~DOOMED;
+            events[i].res = -EIO;
+        }
+    }
+}
+
 long syscall(long number, ...) {
     static long (*real)(long, ...);
     if (real == NULL) {
@@ -166,19 +199,15 @@ long syscall(long number, ...) {
         a[i] = va_arg(given, long);
     }
     va_end(given);
-    for (long i = 0; number == SYS_io_submit && i < a[1]; i++) {
-        const struct iocb *request = ((struct iocb **)a[2])[i];
-        int code = request->aio_lio_opcode;
-        char operation = code == IOCB_CMD_PREAD ? 'r' : code == IOCB_CMD_PWRITE ? 'w' : 's';
-        is_slowed = i > 0;
-        int failing = fails((int)request->aio_fildes, operation, request->aio_offset, request->aio_nbytes);
-        is_slowed = 0;
-        if (failing) {
-            if (i == 0) {
-                return -1;
-            }
-            a[1] = i;
+    if (number == SYS_io_submit && a[1] > 0) {
+        a[1] = admit((struct iocb **)a[2], a[1]);
+        if (a[1] == 0) {
+            return -1;
         }
     }
-    return real(number, a[0], a[1], a[2], a[3], a[4], a[5]);
+    long result = real(number, a[0], a[1], a[2], a[3], a[4], a[5]);
+    if (number == SYS_io_getevents) {
+        fail_doomed((struct io_event *)a[3], result);
+    }
+    return result;
 }
