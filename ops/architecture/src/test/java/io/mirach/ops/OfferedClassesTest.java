@@ -34,6 +34,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -57,6 +58,11 @@ class OfferedClassesTest {
                     List.of(
                             "io.mirach.admin.CreateVolumeRequest.extentBytes: METHOD_RETURN_TYPE_CHANGED"));
 
+    private static final String LATEST = "63907989";
+
+    // Types that are meant for other programs, and that the latest release lacks.
+    private static final Set<String> NEWLY_OFFERED = Set.of();
+
     private static Path present;
 
     @TempDir Path folder;
@@ -74,20 +80,10 @@ class OfferedClassesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"1b2df19", "40e3af86", "d098770d", "63907989"})
+    @ValueSource(strings = {"1b2df19", "40e3af86", "d098770d", LATEST})
     void allThatAReleaseOfferedIsStillThere(String release) throws Exception {
         Path released = jarOf(release);
-        Set<String> offered = new TreeSet<>();
-        try (JarFile jar = new JarFile(released.toFile())) {
-            new ClassFileImporter()
-                    .importJar(jar).stream()
-                            .filter(
-                                    type ->
-                                            PACKAGES.contains(type.getPackageName())
-                                                    || type.isEquivalentTo(Pem.class))
-                            .forEach(type -> offer(type, offered));
-        }
-        assertThat(offered).contains("io.mirach.client.VolumeIo", "io.mirach.model.Volume");
+        Set<String> offered = offeredBy(released);
 
         JarArchiveComparatorOptions options = new JarArchiveComparatorOptions();
         // Bridge methods keep older return types.
@@ -114,6 +110,31 @@ class OfferedClassesTest {
                     .as("put new data into `options`, beside the record, or into a new type")
                     .isEmpty();
         }
+    }
+
+    @Test
+    void noTypeIsOfferedByAccident() throws Exception {
+        Set<String> added = offeredBy(present);
+        added.removeAll(offeredBy(jarOf(LATEST)));
+
+        assertThat(added)
+                .as("move a wire type to an internal package, and name it in no offered signature")
+                .containsExactlyInAnyOrderElementsOf(NEWLY_OFFERED);
+    }
+
+    private static Set<String> offeredBy(Path library) throws IOException {
+        Set<String> offered = new TreeSet<>();
+        try (JarFile jar = new JarFile(library.toFile())) {
+            new ClassFileImporter()
+                    .importJar(jar).stream()
+                            .filter(
+                                    type ->
+                                            PACKAGES.contains(type.getPackageName())
+                                                    || type.isEquivalentTo(Pem.class))
+                            .forEach(type -> offer(type, offered));
+        }
+        assertThat(offered).contains("io.mirach.client.VolumeIo", "io.mirach.model.Volume");
+        return offered;
     }
 
     private static List<String> changedRecords(Path released, Set<String> offered)
