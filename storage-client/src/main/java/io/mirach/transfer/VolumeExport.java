@@ -141,7 +141,7 @@ public final class VolumeExport {
                 // The snapshot was deleted, or the attachment taken: that says more.
                 VolumeConnection.get(connection.volume().closed());
             }
-            if (String.valueOf(e.getMessage()).contains(DISK_FULL)) {
+            if (e.code() == ErrorCode.NO_SPACE) {
                 throw new IOException(DISK_FULL, e);
             }
             throw e;

@@ -69,6 +69,7 @@ public final class MetaGroup {
         }
     }
 
+    // Released clients recognize "If-Match" and "a dry run" at the start of the message.
     public static MirachException levelTooLow(int level, String what) {
         return new MirachException(
                         ErrorCode.UNSUPPORTED_VERSION, what + " needs a cluster at level " + level)

@@ -10,6 +10,7 @@ import java.util.regex.Pattern;
  * replaced has no other way to learn of a recovery. A refusal carries only text.
  */
 public final class GenerationNotice {
+    // Released nodes parse it, so it never changes.
     private static final String WORDS = "; the meta group was recovered, as generation ";
     private static final Pattern TOLD = Pattern.compile(WORDS + "([0-9]{1,18})");
 

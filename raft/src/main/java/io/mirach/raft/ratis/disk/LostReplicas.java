@@ -28,7 +28,7 @@ import java.util.regex.Pattern;
 final class LostReplicas {
     static final String REASON_FILE = "reason.txt";
 
-    /** Begins the reason of a replica that was outvoted. */
+    /** Begins the reason of a replica that was outvoted. It is stored, so it never changes. */
     static final String OUTVOTED = "outvoted at ";
 
     private static final String LOST = "lost-";

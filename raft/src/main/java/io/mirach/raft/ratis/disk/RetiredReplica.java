@@ -17,6 +17,7 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
  * beside says how far the other group's making has come.
  */
 public final class RetiredReplica {
+    // It is stored, so it never changes.
     private static final String REASON =
             "the placement group was recovered from this replica, and goes on as Raft group ";
     private static final String FILE_NAME = "succession";

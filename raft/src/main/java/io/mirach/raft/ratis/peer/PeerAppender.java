@@ -369,7 +369,7 @@ public final class PeerAppender extends LogAppenderBase implements PeerLink.User
             LOG.debug("{}: {}", PeerAppender.this, cause.getMessage());
             refused(sent);
             // The deletions that would free its disk may lie behind what it refuses.
-            if (PeerServer.lacksSpaceForBacklog(cause) && !noticeInFlight) {
+            if (cause instanceof BacklogRefusedException && !noticeInFlight) {
                 Optional.ofNullable(getServer().getStateMachine().getLastAppliedTermIndex())
                         .filter(applied -> applied.getIndex() > getFollower().getNextIndex())
                         .ifPresent(PeerAppender.this::sendNotice);

@@ -59,8 +59,12 @@ final class PeerFrame {
 
     static final byte REPLY = 0x20;
 
-    /** Body: UTF-8 text. */
+    /** Body: {@link #BACKLOG_REFUSED}, or UTF-8 text that is only logged. */
     static final byte FAILED = 0x21;
+
+    /** A code, and no message: release 0.5.0 sends and expects these bytes. */
+    private static final String BACKLOG_REFUSED =
+            "java.io.IOException: no disk space to catch up by the log";
 
     private PeerFrame() {}
 
@@ -83,6 +87,19 @@ final class PeerFrame {
     static ByteBuf text(ByteBufAllocator allocator, byte kind, long call, String text) {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         return header(allocator, kind, call, bytes.length).writeBytes(bytes);
+    }
+
+    static ByteBuf failed(ByteBufAllocator allocator, long call, Throwable cause) {
+        String body = cause instanceof BacklogRefusedException ? BACKLOG_REFUSED : cause.toString();
+        return text(allocator, FAILED, call, body);
+    }
+
+    /** Decodes the body of {@link #FAILED}. */
+    static PeerLink.PeerFailedException failure(byte[] body) {
+        String text = text(body);
+        return text.equals(BACKLOG_REFUSED)
+                ? new BacklogRefusedException()
+                : new PeerLink.PeerFailedException(text);
     }
 
     static ByteBuf hello(ByteBufAllocator allocator, UUID from, UUID to) {

@@ -71,7 +71,7 @@ final class PeerLink {
     }
 
     /** The peer answered that it could not do what it was asked. */
-    static final class PeerFailedException extends IOException {
+    static sealed class PeerFailedException extends IOException permits BacklogRefusedException {
         private static final long serialVersionUID = 1L;
 
         PeerFailedException(String message) {
@@ -382,8 +382,7 @@ final class PeerLink {
             }
             switch (kind) {
                 case PeerFrame.REPLY -> answer.reply(body);
-                case PeerFrame.FAILED ->
-                        answer.failed(new PeerFailedException(PeerFrame.text(body)));
+                case PeerFrame.FAILED -> answer.failed(PeerFrame.failure(body));
                 default -> throw new ProtocolException("an unknown kind of answer: " + kind);
             }
         }

@@ -48,9 +48,6 @@ import org.slf4j.LoggerFactory;
  * them; what may wait, for a disk or for the end of an election, goes to other threads.
  */
 final class PeerServer {
-    // Leaders recognize this refusal by its text.
-    private static final String NO_SPACE_FOR_BACKLOG = "no disk space to catch up by the log";
-
     private static final Logger LOG = LoggerFactory.getLogger(PeerServer.class);
     private static final int BACKLOG = 128;
     private static final int THREADS = 16;
@@ -304,10 +301,9 @@ final class PeerServer {
                                         group.getUuid(),
                                         request.getSerializedSize(),
                                         isBacklog(request))) {
-                    throw new IOException(
-                            isBacklog(request)
-                                    ? NO_SPACE_FOR_BACKLOG
-                                    : "no disk space for entries until some is freed");
+                    throw isBacklog(request)
+                            ? new BacklogRefusedException()
+                            : new IOException("no disk space for entries until some is freed");
                 }
                 if (hasMembers(request)) {
                     ListenerTimer.end(division);
@@ -411,8 +407,7 @@ final class PeerServer {
             Throwable cause = JavaUtils.unwrapCompletionException(failure);
             LOG.debug("A request of {} failed", peer, cause);
             channel.writeAndFlush(
-                    PeerFrame.text(channel.alloc(), PeerFrame.FAILED, call, cause.toString()),
-                    channel.voidPromise());
+                    PeerFrame.failed(channel.alloc(), call, cause), channel.voidPromise());
         }
 
         @Override
@@ -451,10 +446,6 @@ final class PeerServer {
         } catch (IOException e) {
             return false; // No such group, or one that is only just being opened.
         }
-    }
-
-    static boolean lacksSpaceForBacklog(IOException refusal) {
-        return String.valueOf(refusal.getMessage()).endsWith(NO_SPACE_FOR_BACKLOG);
     }
 
     private static boolean isBacklog(AppendEntriesRequestProto request) {
