@@ -83,9 +83,14 @@ final class LogFolder {
     void purge(long durableIndex) {
         Iterator<Map.Entry<Long, Place>> entries = places.entrySet().iterator();
         while (entries.hasNext()) {
-            long number = entries.next().getValue().segment().number();
+            Map.Entry<Long, Place> oldest = entries.next();
+            long number = oldest.getValue().segment().number();
+            // First what is cheap: this runs before every entry, and end() reads all places.
+            if (number == segment || oldest.getKey() > durableIndex) {
+                return;
+            }
             long end = end(number);
-            if (number == segment || end > durableIndex) {
+            if (end > durableIndex) {
                 return;
             }
             entries.remove();

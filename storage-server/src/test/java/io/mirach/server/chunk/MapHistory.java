@@ -7,7 +7,9 @@ import io.mirach.server.metadata.MetaFixtures;
 import io.mirach.server.metadata.MetaState;
 import io.mirach.server.metadata.MetaTransition;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 
@@ -15,6 +17,8 @@ import java.util.Random;
 final class MapHistory {
     private final List<ClusterImage> versions = new ArrayList<>();
     private final Random random;
+    // Transitions are pure, and the tests repeat most commands at every step.
+    private final Map<MetaCommand, MetaTransition> fromThisState = new HashMap<>();
     private MetaState state;
 
     MapHistory(Random random, MetaCommand... commands) {
@@ -29,11 +33,15 @@ final class MapHistory {
 
     /** The id that the command was answered with; empty if it was refused, and changed nothing. */
     Optional<Long> log(MetaCommand command) {
-        MetaTransition transition = MetaTransition.apply(state, command);
+        MetaTransition transition =
+                fromThisState.computeIfAbsent(command, first -> MetaTransition.apply(state, first));
         if (transition.reply().code() != ErrorCode.OK) {
             return Optional.empty();
         }
-        state = transition.next();
+        if (!transition.next().equals(state)) {
+            state = transition.next();
+            fromThisState.clear();
+        }
         if (now().version() > versions.get(newest()).version()) {
             versions.add(now());
         }
