@@ -1,6 +1,7 @@
 package io.mirach.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.mirach.admin.AdminClient;
@@ -12,12 +13,18 @@ import io.mirach.admin.VolumeView;
 import io.mirach.cli.CliClock;
 import io.mirach.cli.CliContext;
 import io.mirach.cli.MirachCli;
+import io.mirach.client.transport.NodeAddress;
 import io.mirach.model.Reservations;
 import io.mirach.model.VolumeOption;
+import io.mirach.protocol.ErrorCode;
+import io.mirach.protocol.MirachException;
+import io.mirach.server.node.config.SecurityConfig;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -33,33 +41,44 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Opens what a release has stored. {@code ops/stored-sample} makes a sample; it never changes. */
 class ReleasedDataIT {
     private static final String HOSTS = "nqn.2026-01.com.example:";
+    private static final String NETWORK = "127.0.89.";
+    private static final int RAFT_PORT = 7482;
 
     @TempDir Path folder;
     private String endpoints;
 
     @ParameterizedTest
-    @CsvSource({"d098770d, 4", "63907989, 5"})
+    @CsvSource({
+        "1b2df19, 0",
+        "92cb0223, 1",
+        "40e2c826, 2",
+        "40e3af86, 3",
+        "d098770d, 4",
+        "63907989, 5"
+    })
     void dataDirsExportFilesAndBackupsGiveWhatWasWritten(String release, int level)
             throws Exception {
         String sample = "src/test/resources/released/" + release + ".tar.gz";
         assertThat(new ProcessBuilder("tar", "-xzf", sample, "-C", path("")).start().waitFor())
                 .isZero();
         Instant end = endOfSample();
-        try (InProcessCluster cluster = new InProcessCluster(folder, 3)) {
+        try (ServerSocket turn = new ServerSocket();
+                InProcessCluster cluster = new InProcessCluster(folder, 3)) {
             cluster.renumber();
-            cluster.startAll();
-            await().atMost(Duration.ofMinutes(1))
-                    .ignoreExceptions()
-                    .untilAsserted(
-                            () ->
-                                    assertThat(cluster.admin().placementGroups())
-                                            .hasSize(3)
-                                            .allMatch(
-                                                    group ->
-                                                            group.state()
-                                                                    == PgView.Condition.HEALTHY));
+            if (level == 0) {
+                keepRaftAddresses(cluster, turn);
+            }
+            if (level == 3) {
+                startClosed(cluster);
+            } else {
+                cluster.startAll();
+            }
+            awaitHealthy(cluster.admin());
+            assertThat(cluster.admin().status().upgrade().orElseThrow().level()).isEqualTo(level);
             endpoints = String.join(",", cluster.httpAddresses());
-            for (String volume : List.of("db", "db@first", "db@second", "clone")) {
+            List<String> images = List.of(folder.resolve("images").toFile().list());
+            assertThat(images).contains("db", "db@first", "db@second", "clone");
+            for (String volume : images) {
                 mirach("volume", "export", volume, path("read.raw"));
                 assertRead(volume);
             }
@@ -74,23 +93,74 @@ class ReleasedDataIT {
             assertRead("db@second");
             assertThat(cluster.failures).isEmpty();
         }
-        mirach(
-                "backup",
-                "restore",
-                "db",
-                "--from",
-                path("store"),
-                "--keys",
-                path("keys"),
-                "--file",
-                path("read.raw"));
-        assertRead("db@second");
+        if (level >= 4) {
+            mirach(
+                    "backup",
+                    "restore",
+                    "db",
+                    "--from",
+                    path("store"),
+                    "--keys",
+                    path("keys"),
+                    "--file",
+                    path("read.raw"));
+            assertRead("db@second");
+        }
     }
 
-    private void assertWhatLevelFiveAdded(AdminClient admin, Instant end) throws IOException {
-        mirach("volume", "export", "twin", path("read.raw"));
-        assertRead("twin");
+    /**
+     * At level 0 they cannot change.
+     *
+     * @param turn is bound, so that another run of this test on this machine waits
+     */
+    private static void keepRaftAddresses(InProcessCluster cluster, ServerSocket turn) {
+        eventually(() -> turn.bind(new InetSocketAddress(NETWORK + 254, RAFT_PORT)));
+        for (int node = 0; node < cluster.size(); node++) {
+            NodeAddress stored = new NodeAddress(NETWORK + (node + 1), RAFT_PORT);
+            cluster.reconfigure(
+                    node, config -> NodeDraft.edited(config, draft -> draft.raftAddress = stored));
+        }
+    }
 
+    /** Ends with authentication relaxed, because the sample's tokens and certificates expire. */
+    private void startClosed(InProcessCluster cluster) throws IOException {
+        for (int node = 0; node < cluster.size(); node++) {
+            SecurityConfig stored =
+                    new SecurityConfig(
+                            Optional.of(folder.resolve("state-" + (node + 1))), Optional.empty());
+            cluster.reconfigure(
+                    node, config -> NodeDraft.edited(config, draft -> draft.security = stored));
+        }
+        cluster.startAll();
+        Path socket = folder.resolve("state-1/admin.sock");
+        awaitHealthy(AdminClient.ofSocket(socket));
+        endpoints = "unix:" + socket;
+        assertThatThrownBy(() -> cluster.admin().volumes())
+                .isInstanceOfSatisfying(
+                        MirachException.class,
+                        e -> assertThat(e.code()).isEqualTo(ErrorCode.UNAUTHENTICATED));
+        assertThat(mirach("access", "ls")).contains("open", "node-3");
+        assertThat(mirach("audit", "show", "--volume", "db")).contains("alice", "/protection");
+        mirach("audit", "verify");
+        mirach("cluster", "relax-auth");
+        for (int node = 0; node < cluster.size(); node++) {
+            eventually(cluster.admin(node)::volumes);
+        }
+    }
+
+    private static void awaitHealthy(AdminClient admin) {
+        eventually(
+                () ->
+                        assertThat(admin.placementGroups())
+                                .hasSize(3)
+                                .allMatch(group -> group.state() == PgView.Condition.HEALTHY));
+    }
+
+    private static void eventually(ThrowingRunnable step) {
+        await().atMost(Duration.ofMinutes(1)).ignoreExceptions().untilAsserted(step);
+    }
+
+    private void assertWhatLevelFiveAdded(AdminClient admin, Instant end) {
         VolumeView shared = admin.volume("shared");
         assertThat(shared.options().get(VolumeOption.STRICT_READS)).isTrue();
         // The second registration is only in the log.
