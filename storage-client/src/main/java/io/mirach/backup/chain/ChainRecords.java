@@ -89,7 +89,17 @@ public final class ChainRecords {
         return Optional.ofNullable(newest.get(chain));
     }
 
-    /** The same, but fails if the chain's folder is unreadable. */
+    /**
+     * When a chain's newest record was made, which its name tells without a key; 0 if it has none.
+     */
+    long recordedAtMs(UUID chain) {
+        return nameOf(chain)
+                .map(name -> name.substring(name.lastIndexOf('/') + 1, name.lastIndexOf('-')))
+                .map(Long::parseLong)
+                .orElse(0L);
+    }
+
+    /** Like {@link #nameOf}, but fails if the chain's folder is unreadable. */
     Optional<String> listedNameOf(UUID chain) {
         if (unlisted.contains(chain)) {
             throw Sealed.damaged(new ChainNames(chain).records(), "cannot be listed");

@@ -184,6 +184,9 @@ final class Search {
                             .orElse(unreadable.get(0)));
         }
         for (Candidate chain : chains) {
+            if (!own.equals(Optional.of(chain))) {
+                requireNameNotReused(chain, unreadable);
+            }
             if (own.isPresent() && !own.get().isSameVolume(chain)) {
                 throw Candidate.ambiguous(source, List.of(own.get(), chain));
             }
@@ -342,6 +345,24 @@ final class Search {
                                         .limit(5)
                                         .map(each -> each.chain().id.toString())
                                         .collect(Collectors.joining(", "))));
+    }
+
+    /**
+     * A reverted cluster may have given the name of a volume that it forgot to another. Nothing
+     * links their chains, so a damaged one that was begun or changed after all else that is known
+     * of the chosen one may be it.
+     */
+    private void requireNameNotReused(Candidate chosen, List<ListedChain.Summary> unreadable) {
+        for (ListedChain.Summary each : unreadable) {
+            UUID id = each.chain().id;
+            if (each.view().volumeName().isEmpty()
+                    && each.failure().orElseThrow().code() == ErrorCode.BACKUP_DAMAGED
+                    && !chosen.continues(id)
+                    && records.recordedAtMs(id) > records.recordedAtMs(chosen.chain())
+                    && Math.min(untilMs, records.recordedAtMs(id)) > chosen.newestAtMs()) {
+                throw unreadable(each);
+            }
+        }
     }
 
     private MirachException unreadable(ListedChain.Summary chain) {

@@ -196,10 +196,14 @@ class CatalogTest {
 
     /** As of the time 500, until which the volume was named "disk". */
     private static void record(Source source, String name, ChainRecord.Lineage lineage) {
+        record(source, name, lineage, 500);
+    }
+
+    private static void record(Source source, String name, ChainRecord.Lineage lineage, long atMs) {
         ChainRecords.put(
                 source.chain,
                 new ChainRecord(
-                        500,
+                        atMs,
                         lineage,
                         new ChainRecord.Status(
                                 name, true, Optional.empty(), Optional.empty(), List.of()),
@@ -456,5 +460,22 @@ class CatalogTest {
 
         LongStream.range(0, 9).forEach(any -> running.backUp());
         assertThat(newest("disk").backup().chain()).isEqualTo(running.chain.id());
+    }
+
+    @Test
+    void aDamagedChainThatIsNewerThanTheLastBackupMayHaveTakenTheName() {
+        Source forgotten = recorded(0, "disk", CLUSTER);
+        Source reused = chain(510, 1);
+        record(reused, "disk", lineage(reused, CLUSTER), 510);
+        store.objects.remove(reused.chain.names.key(1));
+
+        assertThat(assertFails(ErrorCode.BACKUP_DAMAGED, () -> newest("disk")))
+                .contains(reused.chain.id().toString());
+        assertThat(at("disk", 10)).isEqualTo(10);
+        assertThat(newest(forgotten.chain.id()).backup().chain()).isEqualTo(forgotten.chain.id());
+
+        // A volume that is still backed up after the other's record has kept its name.
+        LongStream.range(0, 51).forEach(any -> forgotten.backUp());
+        assertThat(newest("disk").warnings()).anyMatch(each -> each.contains("cannot be read"));
     }
 }
